@@ -191,7 +191,6 @@ struct ProcessorOptions {
   uint32_t max_connections = 1 << 24;  // [1, 1 << 24]
   // A connection that is to be closed is reset when the peer has not acknowledged
   // what it pins by then; one that ended in good order when it also hardly takes any of it.
-  // A connection that is closed for its memory is reset at once.
   int64_t zero_copy_close_timeout_ms = 3'000;  // [0, kMaxTimeMs]
   int64_t response_budget_processors = 1;      // [1, INT64_MAX]
   // While requests wait so, a reader that is so far behind with taking its answers, at

@@ -15,6 +15,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <functional>
+#include <list>
 #include <string>
 #include <thread>
 #include <utility>
@@ -194,62 +195,43 @@ TEST(ZeroCopyTest, AServerThatStopsDoesNotWaitForAcknowledgements) {
   EXPECT_EQ(pattern.server.Metric(kResets), 1);
 }
 
-// --- under a memory limit ----------------------------------------------------------
+// Counts the bytes of its buffers that somebody still holds.
+struct CountingAllocator final : BufferAllocator, BufferOwner {
+  Buffer Allocate(uint32_t size_bytes) override {
+    Buffer buffer = Buffer::Allocate(size_bytes);
+    buffer.block()->owner = this;
+    held_bytes += size_bytes;
+    return buffer;
+  }
+  void Release(BufferBlock* block) override {
+    held_bytes -= block->capacity_bytes;
+    Buffer::Free(block);
+  }
 
-constexpr char kHeld[] = "network_response_memory_bytes";
+  std::atomic<int64_t> held_bytes{0};
+};
 
-// No timeout frees what a peer pins. An answer of 40,000 bytes fits into a socket's buffer.
-void LimitAnswers(int64_t budget_bytes, SocketServerOptions& options) {
-  options.processor.zero_copy_close_timeout_ms = 3'600'000;
-  options.processor.connection.response_budget_bytes = budget_bytes;
-  options.sockets.send_buffer_bytes = 128 << 10;
-}
-
-TEST(ZeroCopyTest, AnAnswerCountsUntilTheKernelLetsGoOfIt) {
+TEST(ZeroCopyTest, TheAnswersOfClosedReadersStayWithinThePinnedBound) {
   if (!KernelReports()) GTEST_SKIP() << "the kernel does not report zero-copy usage";
-  PatternServer pattern("", std::bind_front(LimitAnswers, 64 << 20));
-  Client client(pattern.server.port(), /*receive_buffer_bytes=*/4096);
-  client.SendFrame("40000");
-  ASSERT_TRUE(pattern.server.AwaitMetric("network_sent_bytes_total", 40'004));
-  // The list comes from a later turn of the processor.
-  ASSERT_EQ(pattern.server.server().ListConnections(10, 20'000).size(), 1U);
-  EXPECT_EQ(pattern.server.Metric(kHeld), 40'004);
-  EXPECT_EQ(client.ReadFrame(), Pattern(40'000, 1));
-  EXPECT_TRUE(AwaitTrue([&] { return pattern.server.Metric(kHeld) == 0; }));
-}
-
-TEST(ZeroCopyTest, APeerThatIsClosedForMemoryIsResetAtOnce) {
-  if (!KernelReports()) GTEST_SKIP() << "the kernel does not report zero-copy usage";
-  PatternServer pattern("", std::bind_front(LimitAnswers, 3 << 20));
-  Client first(pattern.server.port(), /*receive_buffer_bytes=*/4096);
-  first.SendFrame("2000000");
-  ASSERT_TRUE(AwaitTrue([&] { return pattern.server.Metric(kPinned) > 0; }));
-  Client second(pattern.server.port(), /*receive_buffer_bytes=*/4096);
-  second.SendFrame("2000000");
-  EXPECT_TRUE(pattern.server.AwaitMetric(kResets, 1));
-  EXPECT_TRUE(pattern.server.AwaitConnections(1));
-}
-
-TEST(ZeroCopyTest, APeerThatOnlyPinsItsAnswerIsClosedWhileOthersWait) {
-  if (!KernelReports()) GTEST_SKIP() << "the kernel does not report zero-copy usage";
+  constexpr int64_t kBudgetBytes = 1'500'000;
+  constexpr int64_t kPinnedBytes = 8 << 20;
+  constexpr int kReaders = 24;
+  CountingAllocator answers;
   PatternServer pattern("", [](SocketServerOptions& options) {
-    LimitAnswers(64 << 10, options);
-    options.processor.response_stall_ms = 100;
+    options.processor.zero_copy_close_timeout_ms = 3'600'000;
+    options.processor.connection.response_budget_bytes = kBudgetBytes;
+    options.processor.connection.zero_copy_max_pinned_bytes = kPinnedBytes;
+    options.sockets.send_buffer_bytes = 128 << 10;
   });
-  Client reader(pattern.server.port());
-  reader.SendFrame("40000");
-  ASSERT_EQ(reader.ReadFrame(), Pattern(40'000, 1));
-  ASSERT_TRUE(AwaitTrue([&] { return pattern.server.Metric(kPinned) == 0; }));
-  Client stalled(pattern.server.port(), /*receive_buffer_bytes=*/4096);
-  stalled.SendFrame("40000");
-  ASSERT_TRUE(pattern.server.AwaitMetric("network_sent_bytes_total", 2 * 40'004));
-  reader.SendFrame("40000");
-  // Further small answers buy no time.
-  EXPECT_TRUE(AwaitTrue([&] {
-    send(stalled.fd(), Framed("1").data(), Framed("1").size(), MSG_NOSIGNAL);
-    return pattern.server.Metric("network_responses_stalled_total") == 1;
-  }));
-  EXPECT_EQ(reader.ReadFrame(), Pattern(40'000, 1));
+  pattern.allocator = &answers;
+  std::list<Client> readers;
+  for (int i = 0; i < kReaders; ++i) {
+    readers.emplace_back(pattern.server.port(), /*receive_buffer_bytes=*/4096).SendFrame("1000000");
+    ASSERT_TRUE(pattern.server.AwaitMetric("network_responses_shed_total", i));
+  }
+  EXPECT_GT(pattern.server.Metric(kPinned), 0);
+  EXPECT_TRUE(AwaitTrue([&] { return answers.held_bytes <= kBudgetBytes + kPinnedBytes; }))
+      << answers.held_bytes;
 }
 
 // --- over a veth pair ------------------------------------------------------------

@@ -175,8 +175,6 @@ void RunSeed(uint64_t seed, Totals* totals) {
   options.processor.connection.zero_copy_max_pinned_bytes = int64_t{8'192} << random.Below(6);
   // Longer than any run: peers that read get every byte.
   options.processor.zero_copy_close_timeout_ms = 3'600'000;
-  // This budget closes nobody, and has the invariants check its count of pinned answers.
-  if (random.OneIn(2)) options.processor.connection.response_budget_bytes = 1 << 30;
   SimServer* server_pointer = nullptr;
   AnswerHandler handler(random.Next(), server_pointer);
   SimServer server(random.Next(), options, run.clock, run.network);

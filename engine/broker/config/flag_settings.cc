@@ -273,7 +273,8 @@ std::vector<Setting> TransferFlags() {
           .Between(0, kGiB)
           .Live()
           .Text("The most bytes that each network thread lends to the kernel for zero-copy sends. "
-                "One connection may use an eighth. Further bytes are copied. The limit is capped "
+                "One connection may use an eighth. The rest of a partly lent buffer counts towards "
+                "the whole limit. Further bytes are copied. The limit is capped "
                 "at a quarter of the memory that memory_limit_bytes leaves for answers."),
   };
 }

@@ -100,10 +100,6 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
     return uring::Token{kind, index,
                         generation << kOperationBits | static_cast<uint32_t>(operation)};
   }
-  // All ready answers are in the socket, and hold memory until the peer acknowledges them.
-  bool only_awaits_notifications() const {
-    return pinned_answer_bytes > 0 && sending == SendOperation::kNone;
-  }
   // CHECK-fails where the slot's lists and fields contradict its Connection. Between turns only.
   void CheckInvariants() const;
 
@@ -116,7 +112,7 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   int fd = -1;
   bool open = false;
   SendOperation sending = SendOperation::kNone;
-  uint8_t zero_copy_copied : 6 = 0;  // notifications in a row that said so
+  int8_t zero_copy_copied : 6 = 0;   // notifications in a row that said so, less the tolerated
   bool gets_quick_acks : 1 = false;  // the peer has paused within a frame
   bool owes_quick_ack : 1 = false;   // bytes have come since the last quick acknowledgement
   bool socket_readable = false;      // a direct receive need not wait for readiness
@@ -138,17 +134,17 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   Transfer* transfer = nullptr;               // leased while a send needs more than a pointer
   ConnectionRequest* next_request = nullptr;  // looked at, for a run of its own
   int64_t last_progress_ns = 0;
-  int64_t frame_started_ns = 0;      // of the frame under way
-  Pace receive_pace;                 // with sending a frame that was begun
-  Pace send_pace;                    // with taking the answers that are ready
-  int64_t paced_sent_bytes = 0;      // of traffic.sent_bytes, what send_pace knows of
-  int64_t dispatch_bytes = 0;        // of requests, taken in turn `dispatch_turn`
-  uint32_t turn_bytes = 0;           // of a file, sent in this turn; stops at its maximum
-  uint32_t pinned_answer_bytes = 0;  // of held_answer_bytes: sent, but kept alive by zero copy
-  int32_t answer_bytes = 0;          // of the last answer: what the next one may take
-  int32_t granted_bytes = 0;         // by the memory budget and not yet used, for `granted_use`
-  int64_t counted_ahead_bytes = 0;   // of what was received and not looked at, in the budget
-  int64_t held_answer_bytes = 0;     // in the budget
+  int64_t frame_started_ns = 0;          // of the frame under way
+  Pace receive_pace;                     // with sending a frame that was begun
+  Pace send_pace;                        // with taking the answers that are ready
+  int64_t paced_sent_bytes = 0;          // of traffic.sent_bytes, what send_pace knows of
+  int64_t dispatch_bytes = 0;            // of requests, taken in turn `dispatch_turn`
+  uint32_t turn_bytes = 0;               // of a file, sent in this turn; stops at its maximum
+  uint32_t zero_copy_surplus_bytes = 0;  // the largest surplus since it had no pending send
+  int32_t answer_bytes = 0;              // of the last answer: what the next one may take
+  int32_t granted_bytes = 0;             // by the memory budget and not yet used, for `granted_use`
+  int64_t counted_ahead_bytes = 0;       // of what was received and not looked at, in the budget
+  int64_t held_answer_bytes = 0;         // in the budget
   ConnectionTraffic traffic;
   Session session;
 
@@ -159,7 +155,7 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   union {
     uint32_t zero_copy_record = 0;  // of the send in flight (SendOperation::kZeroCopy)
     int32_t send_bytes;             // of the send in flight (SendOperation::kSend)
-    int32_t unacknowledged_bytes;   // in the socket at the last look (kWritable, or kNone)
+    int32_t unacknowledged_bytes;   // in the socket at the last look (SendOperation::kWritable)
     uint32_t next_free;             // the table's, while the slot is not open
   };
 };

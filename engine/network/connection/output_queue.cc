@@ -95,15 +95,26 @@ int OutputQueue::Gather(iovec* parts, int max_parts, int64_t max_bytes, int64_t*
   return count;
 }
 
-void OutputQueue::HoldGathered(int count, std::vector<Buffer>* out) const {
+template <typename Visit>
+void OutputQueue::ForEachGathered(int count, Visit visit) const {
   uint32_t index = part_;
   for (ConnectionRequest* request = first_; count > 0; request = request->next_in_order) {
     const auto& list = request->response().parts();
     for (; index < list.size() && count > 0; ++index, --count) {
-      out->push_back(std::get<Buffer>(list[index]));
+      visit(std::get<Buffer>(list[index]));
     }
     index = 0;
   }
+}
+
+void OutputQueue::HoldGathered(int count, std::vector<Buffer>* out) const {
+  ForEachGathered(count, [out](const Buffer& buffer) { out->push_back(buffer); });
+}
+
+int64_t OutputQueue::GatheredBufferBytes(int count) const {
+  int64_t bytes = 0;
+  ForEachGathered(count, [&bytes](const Buffer& buffer) { bytes += buffer.size_bytes(); });
+  return bytes;
 }
 
 bool OutputQueue::more_after_part() const {

@@ -61,6 +61,8 @@ class OutputQueue {
   // References to the first `count` buffers that Gather would give now, for who
   // keeps them beyond Advance.
   void HoldGathered(int count, std::vector<Buffer>* out) const;
+  // The whole size of those buffers, of which Gather may give less.
+  int64_t GatheredBufferBytes(int count) const;
   // The next part is a slice: is there any ready part behind it?
   bool more_after_part() const;
 
@@ -99,6 +101,9 @@ class OutputQueue {
   ConnectionRequest* LastBeforeLetter(uint64_t number) const { return LastBeforePush(number); }
 
  private:
+  template <typename Visit>
+  void ForEachGathered(int count, Visit visit) const;
+
   ConnectionRequest* first_ = nullptr;
   ConnectionRequest* last_ = nullptr;
   ConnectionRequest* first_unready_ = nullptr;

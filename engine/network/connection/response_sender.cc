@@ -73,9 +73,6 @@ void ResponseSender::Continue(ConnectionSlot& slot, std::optional<uint32_t> turn
     if (!(is_buffer ? SendBuffers(slot) : ContinueSlice(slot, turn))) return;
   }
   ReleaseTransfer(slot);
-  if (!slot.only_awaits_notifications()) return;
-  // An estimate for MeasureTakenBytes, which saves a system call for each answer.
-  slot.unacknowledged_bytes = static_cast<int32_t>(slot.zero_copy_pinned_bytes);
 }
 
 void ResponseSender::OnCloseResponse(ConnectionSlot& slot) {
@@ -492,7 +489,7 @@ uring::Token ResponseSender::BeginWait(ConnectionSlot& slot) {
 }
 
 int64_t ResponseSender::MeasureTakenBytes(ConnectionSlot& slot) {
-  if (slot.sending != SendOperation::kWritable && !slot.only_awaits_notifications()) return 0;
+  if (slot.sending != SendOperation::kWritable) return 0;
   const auto left_bytes = static_cast<int32_t>(ring_.UnacknowledgedBytes(slot.fd));
   return std::max(0, std::exchange(slot.unacknowledged_bytes, left_bytes) - left_bytes);
 }

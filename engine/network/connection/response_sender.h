@@ -95,8 +95,8 @@ class ResponseSender {
   // A completion of OpKind::kSendZeroCopy: whose connection it moved on; null when
   // it names none.
   ConnectionSlot* OnZeroCopy(const uring::Completion& completion);
-  // The bytes that the peer has taken out of the socket since a wait for room or for notifications
-  // began, or since the last call. A wait for room ends only when a third of the buffer is free.
+  // The bytes that the peer has taken out of the full socket since the wait for room began, or
+  // since the last call. The wait itself ends only when a third of the socket's buffer is free.
   int64_t MeasureTakenBytes(ConnectionSlot& slot);
   // Cancels the send in flight (SendOperation::kZeroCopy).
   void CancelZeroCopy(ConnectionSlot& slot) { zero_copy_.Cancel(slot); }

@@ -40,11 +40,14 @@ bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, const iovec* parts, in
   if (slot.connection.linked() && slot.connection.migrating()) return false;
   const int64_t min_bytes = options_.zero_copy_min_bytes;
   const int64_t max_bytes = options_.zero_copy_max_pinned_bytes;
-  // The budget lets go of a large answer only when no send is pending, which copies bring about.
-  if (slot.pinned_answer_bytes > max_bytes / kConnectionShare) return false;
-  return available_ && min_bytes >= 0 && bytes >= min_bytes && bytes > 0 && !slot.zero_copy_off &&
-         bytes <= max_bytes / kConnectionShare - slot.zero_copy_pinned_bytes &&
-         bytes <= max_bytes - pinned_bytes_ && !IsScattered(parts, count, min_bytes);
+  if (!available_ || min_bytes < 0 || bytes < min_bytes || bytes == 0 || slot.zero_copy_off ||
+      bytes > max_bytes / kConnectionShare - slot.zero_copy_pinned_bytes ||
+      IsScattered(parts, count, min_bytes)) {
+    return false;
+  }
+  const int64_t added_bytes =
+      std::max(bytes, slot.output.GatheredBufferBytes(count) - slot.zero_copy_surplus_bytes);
+  return added_bytes <= max_bytes - held_bytes();
 }
 
 void ZeroCopySends::Start(ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes,
@@ -63,6 +66,8 @@ void ZeroCopySends::Start(ConnectionSlot& slot, const iovec* parts, int count, i
   record.bytes = bytes;
   ++record.generation;
   slot.output.HoldGathered(count, &record.buffers);
+  record.buffer_bytes = slot.output.GatheredBufferBytes(count);
+  RaiseSurplus(record);
   slot.zero_copy_record = index;
   slot.zero_copy_pinned_bytes += static_cast<uint32_t>(bytes);
   pinned_bytes_ += bytes;
@@ -101,6 +106,7 @@ bool ZeroCopySends::OnSent(const Completion& completion) {
   ConnectionSlot& slot = *record.slot;
   // The next send pins the rest again.
   Unpin(record, record.bytes - completion.result.bytes());
+  RaiseSurplus(record);
   // No notification follows: nothing was pinned in the end.
   if (!completion.more) Free(record);
   const int error = completion.result.error();
@@ -118,9 +124,9 @@ void ZeroCopySends::OnNotification(const Completion& completion) {
   if (record.bytes == 0) return Free(record);
   if (completion.zero_copy_copied) {
     metrics_.zero_copy_copied.Increment();
-    if (++slot.zero_copy_copied >= kMaxCopied) slot.zero_copy_off = true;
+    if (!slot.zero_copy_off) slot.zero_copy_off = ++slot.zero_copy_copied >= kMaxCopied;
   } else {
-    slot.zero_copy_copied = 0;
+    slot.zero_copy_copied = -kToleratedCopied;
   }
   Free(record);
 }
@@ -133,10 +139,20 @@ void ZeroCopySends::Unpin(Record& record, int64_t bytes) {
   metrics_.zero_copy_pinned_bytes.Add(-bytes);
 }
 
+void ZeroCopySends::RaiseSurplus(const Record& record) {
+  const int64_t bytes = record.buffer_bytes - record.bytes;
+  uint32_t& largest_bytes = record.slot->zero_copy_surplus_bytes;
+  if (bytes <= largest_bytes) return;
+  surplus_bytes_ += bytes - std::exchange(largest_bytes, static_cast<uint32_t>(bytes));
+}
+
 void ZeroCopySends::Free(Record& record) {
   Unpin(record, record.bytes);
   ConnectionSlot& slot = *std::exchange(record.slot, nullptr);
   slot.connection.OnZeroCopyReleased();
+  if (slot.connection.zero_copy_pending() == 0) {
+    surplus_bytes_ -= std::exchange(slot.zero_copy_surplus_bytes, 0);
+  }
   record.buffers.clear();
   free_.push_back(record.index);
 }

@@ -8,6 +8,10 @@
 // connection's slot, is what the ring's token names: so a notification finds its
 // bytes whatever the connection does meanwhile.
 //
+// A record holds whole buffers, also where it sends only a piece of them. The rest is
+// the record's surplus. A peer acknowledges in order, so a connection's largest surplus
+// stands for all its records. That surplus counts against the processor's bound.
+//
 // Zero copy is switched off for a connection whose notifications say that the
 // kernel copied after all (always on loopback), and whose socket refuses it.
 // Where the kernel cannot say (before 6.2) it is not used: it would go on losing.
@@ -42,6 +46,9 @@ class ZeroCopySends {
   static constexpr int64_t kConnectionShare = 8;
   // Notifications in a row that report a copy before a connection is given up on.
   static constexpr uint8_t kMaxCopied = 3;
+  // So many more are tolerated after a send without a copy. Since Linux 6.10 a send that only
+  // extends the previous send's packet is reported as copied, although it was not.
+  static constexpr int8_t kToleratedCopied = 32;
 
   ZeroCopySends(uring::Ring& ring, const SlabPool& slab, const ProcessorOptions& options,
                 NetworkMetrics& metrics);
@@ -79,7 +86,7 @@ class ZeroCopySends {
   // What is pinned beyond the options' bound, after that was lowered: no more is, and the
   // peers' acknowledgements bring it down.
   int64_t excess_bytes() const {
-    return std::max<int64_t>(0, pinned_bytes_ - options_.zero_copy_max_pinned_bytes);
+    return std::max<int64_t>(0, held_bytes() - options_.zero_copy_max_pinned_bytes);
   }
   size_t in_use() const { return records_.size() - free_.size(); }
 
@@ -91,12 +98,15 @@ class ZeroCopySends {
     const uint32_t index;
     uint32_t generation = 0;
     int64_t bytes = 0;
+    int64_t buffer_bytes = 0;     // `bytes` and the surplus
     std::vector<Buffer> buffers;  // with room for every part of a send
   };
 
   Record* Find(const uring::Token& token);
   void Unpin(Record& record, int64_t bytes);
+  void RaiseSurplus(const Record& record);
   void Free(Record& record);
+  int64_t held_bytes() const { return pinned_bytes_ + surplus_bytes_; }
 
   uring::Ring& ring_;
   const SlabPool& slab_;
@@ -105,6 +115,7 @@ class ZeroCopySends {
   const bool available_;
   bool slab_registered_ = false;
   int64_t pinned_bytes_ = 0;
+  int64_t surplus_bytes_ = 0;  // the sum over the connections
   std::vector<std::unique_ptr<Record>> records_;
   std::vector<uint32_t> free_;
 };

@@ -100,7 +100,7 @@ void Closer::Shutdown(ConnectionSlot& slot) {
   }
   CallOff(slot);
   if (connection.zero_copy_pending() > 0) {
-    if (closing_all_ || slot.closed_for_memory) {
+    if (closing_all_) {
       ResetIfPinned(slot);
     } else {
       BeginTaking(slot, ring_.UnacknowledgedBytes(slot.fd));

@@ -61,8 +61,7 @@ void Responder::OnOutputReady(ConnectionSlot& slot, ConnectionRequest* output) {
   const int32_t ready = slot.output.MarkReady(output);
   if (ready == 0) return;
   if (slot.connection.ready() == 0) {
-    // A peer that has not taken a pinned answer gains no time by asking for another.
-    if (slot.pinned_answer_bytes == 0) slot.send_pace.Begin(turn_.now_ns);
+    slot.send_pace.Begin(turn_.now_ns);
     slot.paced_sent_bytes = slot.traffic.sent_bytes;
   }
   slot.connection.OnResponsesReady(ready);

@@ -84,17 +84,7 @@ void ResponseMemory::CountAnswer(ConnectionSlot& slot, ConnectionRequest* reques
 }
 
 void ResponseMemory::Hold(ConnectionSlot& slot, ConnectionRequest* request, int64_t bytes) {
-  const int64_t released_bytes = std::exchange(request->budget_bytes, bytes) - bytes;
-  // A zero-copy send keeps a whole buffer alive, however few of its bytes are still pinned. A peer
-  // acknowledges in order, so only one buffer lies partly before the socket's own bytes.
-  if (slot.connection.zero_copy_pending() > 0 && released_bytes > slot.pinned_answer_bytes) {
-    HoldPinned(slot, static_cast<uint32_t>(std::min<int64_t>(released_bytes, UINT32_MAX)));
-  }
-  ChangeAnswers(slot, -released_bytes);
-}
-
-void ResponseMemory::HoldPinned(ConnectionSlot& slot, uint32_t bytes) {
-  ChangeAnswers(slot, int64_t{bytes} - std::exchange(slot.pinned_answer_bytes, bytes));
+  ChangeAnswers(slot, bytes - std::exchange(request->budget_bytes, bytes));
 }
 
 void ResponseMemory::ChangeAnswers(ConnectionSlot& slot, int64_t change) {
@@ -128,7 +118,6 @@ void ResponseMemory::CountSent(ConnectionSlot& slot) {
     slot.paced_sent_bytes += sent;
     slot.send_pace.Move(turn_.now_ns, sent);
   }
-  if (slot.connection.zero_copy_pending() == 0) HoldPinned(slot, 0);
   // Parts leave, and pieces of files are read into memory.
   ConnectionRequest* const front = slot.output.front();
   if (front != nullptr) Hold(slot, front, front->response().memory_bytes());
@@ -181,8 +170,7 @@ void ResponseMemory::MaybeReleaseLongPoll(ConnectionSlot& slot) {
 void ResponseMemory::MaybeCloseStalledReader(ConnectionSlot& slot) {
   const bool waits_for_peer = slot.sending == ConnectionSlot::SendOperation::kSend ||
                               slot.sending == ConnectionSlot::SendOperation::kZeroCopy ||
-                              slot.sending == ConnectionSlot::SendOperation::kWritable ||
-                              slot.only_awaits_notifications();
+                              slot.sending == ConnectionSlot::SendOperation::kWritable;
   if (slot.connection.shutdown_done() || !waits_for_peer || slot.held_answer_bytes == 0 ||
       IsPeer(slot) ||
       slot.send_pace.BehindNs(turn_.now_ns) < options_.response_stall_ms * 1'000'000) {
@@ -304,8 +292,7 @@ void ResponseMemory::CheckInvariants() const {
   ResponseBudget sum(budget_.capacity_bytes());
   int64_t state_bytes = 0;
   table_.ForEach([&](const ConnectionSlot& slot) {
-    CHECK(slot.pinned_answer_bytes == 0 || slot.connection.zero_copy_pending() > 0);
-    int64_t held_bytes = slot.pinned_answer_bytes;
+    int64_t held_bytes = 0;
     for (const ConnectionRequest* entry = slot.output.oldest(); entry != nullptr;
          entry = entry->next_in_order) {
       held_bytes += entry->budget_bytes;

@@ -88,7 +88,6 @@ class ResponseMemory {
 
   bool has_waiters() const { return !large_waiters_.empty() || !small_waiters_.empty(); }
   void ChangeAnswers(ConnectionSlot& slot, int64_t change);
-  void HoldPinned(ConnectionSlot& slot, uint32_t bytes);
   int64_t AheadBytes(const ConnectionSlot& slot) const;
   void ServeWaiters();
   void MaybeReleaseLongPoll(ConnectionSlot& slot);

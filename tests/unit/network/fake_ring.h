@@ -34,7 +34,6 @@ class FakeRing : public uring::Ring {
 
   bool zero_copy = true;
   bool zero_copy_reported = true;
-  int64_t unacknowledged_bytes = 0;
   bool has_pipes = false;
   int64_t last_sendfile_bytes = 0;
   int open_pipe_count = 0;
@@ -107,7 +106,7 @@ class FakeRing : public uring::Ring {
   void ClosePipe(const uring::PipeFds&) override { --open_pipe_count; }
   void Shutdown(int, bool) override {}
   void Close(int) override {}
-  int64_t UnacknowledgedBytes(int) override { return unacknowledged_bytes; }
+  int64_t UnacknowledgedBytes(int) override { return 0; }
   void SetResetOnClose(int) override {}
   IoResult SetSocketOption(int, int, int, const void*, socklen_t) override {
     return IoResult::Bytes(0);

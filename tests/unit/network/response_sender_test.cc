@@ -412,26 +412,30 @@ TEST_F(ResponseSenderTest, AConnectionOverItsShareOfPinnedBytesCopies) {
   Notify(again);
 }
 
-TEST_F(ResponseSenderTest, AConnectionCopiesWhileALargeAnswerIsPinned) {
-  slot_->pinned_answer_bytes = 8001;
-  Respond({4000});
-  const Submission plain = ring_.Take();
-  EXPECT_EQ(plain.kind, Kind::kSend);
-  PlainSent(plain);
-  slot_->pinned_answer_bytes = 0;
+TEST_F(ResponseSenderTest, AShortSendStillCountsAllItsBuffers) {
+  Respond({3000, 2000, 2000});
+  const Submission first = ring_.Take();
+  Sent(first, 3500);
+  options_.connection.zero_copy_max_pinned_bytes = 0;
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 7000);
+  Notify(first);
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 0);
+  Polled(POLLOUT);
+  PlainSent(ring_.Take());
 }
 
-TEST_F(ResponseSenderTest, TheBytesThatAPeerTakesOfAPinnedAnswerAreMeasured) {
-  Respond({4000});
-  const Submission send = ring_.Take();
-  slot_->pinned_answer_bytes = 4000;
-  Sent(send, 4000);
-  ring_.unacknowledged_bytes = 3000;
-  EXPECT_EQ(Sender().MeasureTakenBytes(*slot_), 1000);
-  ring_.unacknowledged_bytes = 2500;
-  EXPECT_EQ(Sender().MeasureTakenBytes(*slot_), 500);
-  Notify(send);
-  slot_->pinned_answer_bytes = 0;
+TEST_F(ResponseSenderTest, TheLastPieceOfABufferCountsAsTheWholeBuffer) {
+  Respond({8000});
+  const Submission first = ring_.Take();
+  Sent(first, 7000);
+  Notify(first);
+  Polled(POLLOUT);
+  const Submission last = ring_.Take();
+  Sent(last, 1000);
+  options_.connection.zero_copy_max_pinned_bytes = 0;
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 8000);
+  Notify(last);
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 0);
 }
 
 TEST_F(ResponseSenderTest, WhatIsPinnedBeyondALoweredBoundIsTold) {
@@ -469,6 +473,20 @@ TEST_F(ResponseSenderTest, CopiesNowAndThenDoNotSwitchItOff) {
     Sent(send, 1000);
     Notify(send, /*copied=*/i % 2 == 0);
   }
+}
+
+TEST_F(ResponseSenderTest, AfterASendWithoutACopyOnlyManyCopiesSwitchItOff) {
+  for (int i = 0; i <= ZeroCopySends::kToleratedCopied + ZeroCopySends::kMaxCopied; ++i) {
+    Respond({1000});
+    const Submission send = ring_.Take();
+    ASSERT_EQ(send.kind, Kind::kSendZeroCopy) << i;
+    Sent(send, 1000);
+    Notify(send, /*copied=*/i > 0);
+  }
+  Respond({1000});
+  const Submission send = ring_.Take();
+  EXPECT_EQ(send.kind, Kind::kSend);
+  PlainSent(send);
 }
 
 // The kernel flags the notification of a send that took no byte as copied.
