@@ -272,10 +272,10 @@ std::vector<Setting> TransferFlags() {
       LongSetting("zero_copy_max_pinned_bytes", connection.zero_copy_max_pinned_bytes)
           .Between(0, kGiB)
           .Live()
-          .Text("The most bytes that each network thread lends to the kernel for zero-copy sends. "
-                "One connection may use an eighth. The rest of a partly lent buffer counts towards "
-                "the whole limit. Further bytes are copied. The limit is capped "
-                "at a quarter of the memory that memory_limit_bytes leaves for answers."),
+          .Text("The most bytes of buffers that the zero-copy sends of each network thread hold. "
+                "One connection may hold half of them, and lend an eighth to the kernel. Further "
+                "sends are copied. The limit is capped at a quarter of the memory that "
+                "memory_limit_bytes leaves for answers."),
   };
 }
 

@@ -107,7 +107,7 @@ void ConnectionTable::Release(ConnectionSlot* slot) {
   DCHECK(slot->stream == nullptr);
   DCHECK(slot->next_request == nullptr);
   DCHECK_EQ(slot->zero_copy_pinned_bytes, 0u);
-  DCHECK_EQ(slot->zero_copy_surplus_bytes, 0U);
+  DCHECK_EQ(slot->zero_copy_held_bytes, 0U);
   DCHECK_EQ(slot->counted_ahead_bytes, 0);
   DCHECK_EQ(slot->held_answer_bytes, 0);
   slot->closed_for_memory = false;

@@ -134,17 +134,17 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   Transfer* transfer = nullptr;               // leased while a send needs more than a pointer
   ConnectionRequest* next_request = nullptr;  // looked at, for a run of its own
   int64_t last_progress_ns = 0;
-  int64_t frame_started_ns = 0;          // of the frame under way
-  Pace receive_pace;                     // with sending a frame that was begun
-  Pace send_pace;                        // with taking the answers that are ready
-  int64_t paced_sent_bytes = 0;          // of traffic.sent_bytes, what send_pace knows of
-  int64_t dispatch_bytes = 0;            // of requests, taken in turn `dispatch_turn`
-  uint32_t turn_bytes = 0;               // of a file, sent in this turn; stops at its maximum
-  uint32_t zero_copy_surplus_bytes = 0;  // the largest surplus since it had no pending send
-  int32_t answer_bytes = 0;              // of the last answer: what the next one may take
-  int32_t granted_bytes = 0;             // by the memory budget and not yet used, for `granted_use`
-  int64_t counted_ahead_bytes = 0;       // of what was received and not looked at, in the budget
-  int64_t held_answer_bytes = 0;         // in the budget
+  int64_t frame_started_ns = 0;       // of the frame under way
+  Pace receive_pace;                  // with sending a frame that was begun
+  Pace send_pace;                     // with taking the answers that are ready
+  int64_t paced_sent_bytes = 0;       // of traffic.sent_bytes, what send_pace knows of
+  int64_t dispatch_bytes = 0;         // of requests, taken in turn `dispatch_turn`
+  uint32_t turn_bytes = 0;            // of a file, sent in this turn; stops at its maximum
+  uint32_t zero_copy_held_bytes = 0;  // of the whole buffers of its pending zero-copy sends
+  int32_t answer_bytes = 0;           // of the last answer: what the next one may take
+  int32_t granted_bytes = 0;          // by the memory budget and not yet used, for `granted_use`
+  int64_t counted_ahead_bytes = 0;    // of what was received and not looked at, in the budget
+  int64_t held_answer_bytes = 0;      // in the budget
   ConnectionTraffic traffic;
   Session session;
 

@@ -34,20 +34,24 @@ ZeroCopySends::ZeroCopySends(uring::Ring& ring, const SlabPool& slab,
       metrics_(metrics),
       available_(ring.send_zero_copy_available() && ring.zero_copy_is_reported()) {}
 
-bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, const iovec* parts, int count,
-                              int64_t bytes) const {
+bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, int64_t bytes) const {
   // A migration waits for pinned bytes, and pushes could pin new bytes for ever.
   if (slot.connection.linked() && slot.connection.migrating()) return false;
   const int64_t min_bytes = options_.zero_copy_min_bytes;
   const int64_t max_bytes = options_.zero_copy_max_pinned_bytes;
-  if (!available_ || min_bytes < 0 || bytes < min_bytes || bytes == 0 || slot.zero_copy_off ||
-      bytes > max_bytes / kConnectionShare - slot.zero_copy_pinned_bytes ||
-      IsScattered(parts, count, min_bytes)) {
+  return available_ && min_bytes >= 0 && bytes >= min_bytes && bytes > 0 && !slot.zero_copy_off &&
+         bytes <= max_bytes / kConnectionShare - slot.zero_copy_pinned_bytes;
+}
+
+bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, const iovec* parts, int count,
+                              int64_t bytes) const {
+  if (!ShouldUse(slot, bytes) || IsScattered(parts, count, options_.zero_copy_min_bytes)) {
     return false;
   }
-  const int64_t added_bytes =
-      std::max(bytes, slot.output.GatheredBufferBytes(count) - slot.zero_copy_surplus_bytes);
-  return added_bytes <= max_bytes - held_bytes();
+  const int64_t max_bytes = options_.zero_copy_max_pinned_bytes;
+  return slot.output.GatheredBufferBytes(count) <=
+         std::min(max_bytes - held_bytes_,
+                  max_bytes / kConnectionHeldShare - slot.zero_copy_held_bytes);
 }
 
 void ZeroCopySends::Start(ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes,
@@ -66,8 +70,9 @@ void ZeroCopySends::Start(ConnectionSlot& slot, const iovec* parts, int count, i
   record.bytes = bytes;
   ++record.generation;
   slot.output.HoldGathered(count, &record.buffers);
-  record.buffer_bytes = slot.output.GatheredBufferBytes(count);
-  RaiseSurplus(record);
+  record.held_bytes = slot.output.GatheredBufferBytes(count);
+  slot.zero_copy_held_bytes += static_cast<uint32_t>(record.held_bytes);
+  held_bytes_ += record.held_bytes;
   slot.zero_copy_record = index;
   slot.zero_copy_pinned_bytes += static_cast<uint32_t>(bytes);
   pinned_bytes_ += bytes;
@@ -106,7 +111,6 @@ bool ZeroCopySends::OnSent(const Completion& completion) {
   ConnectionSlot& slot = *record.slot;
   // The next send pins the rest again.
   Unpin(record, record.bytes - completion.result.bytes());
-  RaiseSurplus(record);
   // No notification follows: nothing was pinned in the end.
   if (!completion.more) Free(record);
   const int error = completion.result.error();
@@ -139,20 +143,12 @@ void ZeroCopySends::Unpin(Record& record, int64_t bytes) {
   metrics_.zero_copy_pinned_bytes.Add(-bytes);
 }
 
-void ZeroCopySends::RaiseSurplus(const Record& record) {
-  const int64_t bytes = record.buffer_bytes - record.bytes;
-  uint32_t& largest_bytes = record.slot->zero_copy_surplus_bytes;
-  if (bytes <= largest_bytes) return;
-  surplus_bytes_ += bytes - std::exchange(largest_bytes, static_cast<uint32_t>(bytes));
-}
-
 void ZeroCopySends::Free(Record& record) {
   Unpin(record, record.bytes);
   ConnectionSlot& slot = *std::exchange(record.slot, nullptr);
   slot.connection.OnZeroCopyReleased();
-  if (slot.connection.zero_copy_pending() == 0) {
-    surplus_bytes_ -= std::exchange(slot.zero_copy_surplus_bytes, 0);
-  }
+  slot.zero_copy_held_bytes -= static_cast<uint32_t>(record.held_bytes);
+  held_bytes_ -= record.held_bytes;
   record.buffers.clear();
   free_.push_back(record.index);
 }

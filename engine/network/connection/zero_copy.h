@@ -8,9 +8,9 @@
 // connection's slot, is what the ring's token names: so a notification finds its
 // bytes whatever the connection does meanwhile.
 //
-// A record holds whole buffers, also where it sends only a piece of them. The rest is
-// the record's surplus. A peer acknowledges in order, so a connection's largest surplus
-// stands for all its records. That surplus counts against the processor's bound.
+// A record holds whole buffers, also where it pins only a piece of them, and may
+// outlive their response. The processor's bound therefore applies to the held bytes.
+// A buffer counts once for each record that holds it.
 //
 // Zero copy is switched off for a connection whose notifications say that the
 // kernel copied after all (always on loopback), and whose socket refuses it.
@@ -19,8 +19,8 @@
 // Threads: owner (the processor).
 // Owns: references to the buffers of sends whose notification is not in.
 // Borrows: ring, slab, options, metrics.
-// Invariant: a connection's pinned bytes are the sum over its records; both are
-// zero when no record is in use, and no send takes them beyond the options' bounds.
+// Invariant: a connection's pinned and held bytes are the sums over its records, and
+// no send takes them beyond the options' bounds.
 #ifndef GYRE_ENGINE_NETWORK_CONNECTION_ZERO_COPY_H_
 #define GYRE_ENGINE_NETWORK_CONNECTION_ZERO_COPY_H_
 
@@ -44,6 +44,8 @@ class ZeroCopySends {
  public:
   // One connection's part of zero_copy_max_pinned_bytes: one so many-th.
   static constexpr int64_t kConnectionShare = 8;
+  // The same for the buffers that it holds.
+  static constexpr int64_t kConnectionHeldShare = 2;
   // Notifications in a row that report a copy before a connection is given up on.
   static constexpr uint8_t kMaxCopied = 3;
   // So many more are tolerated after a send without a copy. Since Linux 6.10 a send that only
@@ -61,11 +63,8 @@ class ZeroCopySends {
   // Shall the `count` parts of `bytes` in all, gathered from the front of slot.output, go by zero
   // copy? Of any two neighbouring parts, one must reach zero_copy_min_bytes.
   bool ShouldUse(const ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes) const;
-  // The same for bytes in one part.
-  bool ShouldUse(const ConnectionSlot& slot, int64_t bytes) const {
-    const iovec part = {nullptr, static_cast<size_t>(bytes)};
-    return ShouldUse(slot, &part, 1, bytes);
-  }
+  // The conditions that do not depend on the parts and their buffers.
+  bool ShouldUse(const ConnectionSlot& slot, int64_t bytes) const;
   // Submits them: the `count` parts, in `message` where they are more than one.
   void Start(ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes,
              const msghdr* message, bool more_follows);
@@ -83,10 +82,10 @@ class ZeroCopySends {
   void Cancel(ConnectionSlot& slot);
 
   int64_t pinned_bytes() const { return pinned_bytes_; }
-  // What is pinned beyond the options' bound, after that was lowered: no more is, and the
+  // What is held beyond the options' bound, after that was lowered: no more is, and the
   // peers' acknowledgements bring it down.
   int64_t excess_bytes() const {
-    return std::max<int64_t>(0, held_bytes() - options_.zero_copy_max_pinned_bytes);
+    return std::max<int64_t>(0, held_bytes_ - options_.zero_copy_max_pinned_bytes);
   }
   size_t in_use() const { return records_.size() - free_.size(); }
 
@@ -98,15 +97,13 @@ class ZeroCopySends {
     const uint32_t index;
     uint32_t generation = 0;
     int64_t bytes = 0;
-    int64_t buffer_bytes = 0;     // `bytes` and the surplus
+    int64_t held_bytes = 0;
     std::vector<Buffer> buffers;  // with room for every part of a send
   };
 
   Record* Find(const uring::Token& token);
   void Unpin(Record& record, int64_t bytes);
-  void RaiseSurplus(const Record& record);
   void Free(Record& record);
-  int64_t held_bytes() const { return pinned_bytes_ + surplus_bytes_; }
 
   uring::Ring& ring_;
   const SlabPool& slab_;
@@ -115,7 +112,7 @@ class ZeroCopySends {
   const bool available_;
   bool slab_registered_ = false;
   int64_t pinned_bytes_ = 0;
-  int64_t surplus_bytes_ = 0;  // the sum over the connections
+  int64_t held_bytes_ = 0;
   std::vector<std::unique_ptr<Record>> records_;
   std::vector<uint32_t> free_;
 };

@@ -92,12 +92,12 @@ class ResponseSenderTest : public ::testing::Test, public ResponseSender::Host {
     completion.zero_copy_copied = copied;
     EXPECT_EQ(Sender().OnZeroCopy(completion), slot_);
   }
-  // Completes a plain send whole.
-  void PlainSent(const Submission& send) {
+  // Completes a plain send.
+  void PlainSent(const Submission& send, int32_t unsent_bytes = 0) {
     slot_->connection.OnOperationRetired();
     Completion completion;
     completion.token = send.token;
-    completion.result = IoResult::Bytes(static_cast<int32_t>(send.bytes.size()));
+    completion.result = IoResult::Bytes(static_cast<int32_t>(send.bytes.size()) - unsent_bytes);
     Sender().OnCompletion(*slot_, Operation::kSend, completion);
   }
   // Completes the poll for room.
@@ -424,18 +424,26 @@ TEST_F(ResponseSenderTest, AShortSendStillCountsAllItsBuffers) {
   PlainSent(ring_.Take());
 }
 
-TEST_F(ResponseSenderTest, TheLastPieceOfABufferCountsAsTheWholeBuffer) {
-  Respond({8000});
-  const Submission first = ring_.Take();
-  Sent(first, 7000);
-  Notify(first);
-  Polled(POLLOUT);
-  const Submission last = ring_.Take();
-  Sent(last, 1000);
+TEST_F(ResponseSenderTest, PiecesAreCopiedOnceTheirBuffersTakeHalfOfTheBound) {
+  // The plain send of each answer leaves a last piece that fits the share of pinned bytes.
+  const auto send_last_piece = [this] {
+    Respond({16'000});
+    PlainSent(ring_.Take(), /*unsent_bytes=*/1000);
+    Polled(POLLOUT);
+    return ring_.Take();
+  };
+  std::vector<Submission> pending;
+  for (int i = 0; i < 2; ++i) {
+    pending.push_back(send_last_piece());
+    ASSERT_EQ(pending.back().kind, Kind::kSendZeroCopy);
+    Sent(pending.back(), 1000);
+  }
+  const Submission third = send_last_piece();
+  EXPECT_EQ(third.kind, Kind::kSend);
+  PlainSent(third);
   options_.connection.zero_copy_max_pinned_bytes = 0;
-  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 8000);
-  Notify(last);
-  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 0);
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 32'000);
+  for (const Submission& send : pending) Notify(send);
 }
 
 TEST_F(ResponseSenderTest, WhatIsPinnedBeyondALoweredBoundIsTold) {
