@@ -153,8 +153,8 @@ struct ConnectionOptions {
   // that send them as they are. A send with two smaller parts in a row is copied.
   int64_t zero_copy_min_bytes = 16 * 1024;
   // Bytes of buffers that one processor's zero-copy sends may hold. One connection may hold half
-  // of them, and lend an eighth to the kernel. Further sends are copied. SocketServer lowers the
-  // bound to what memory_limit_bytes leaves.
+  // of the bound, and have an eighth of the bound unacknowledged. Further sends are copied.
+  // SocketServer lowers the bound to what memory_limit_bytes leaves.
   int64_t zero_copy_max_pinned_bytes = 16 * 1024 * 1024;  // [0, 1 GiB]
   // What all processors together may hold in memory of answers and of bytes received
   // ahead, each an equal share; beyond it requests wait, and slow readers are closed.

@@ -42,9 +42,9 @@ namespace gyre {
 
 class ZeroCopySends {
  public:
-  // One connection's part of zero_copy_max_pinned_bytes: one so many-th.
+  // One connection may pin one so many-th of zero_copy_max_pinned_bytes.
   static constexpr int64_t kConnectionShare = 8;
-  // The same for the buffers that it holds.
+  // One connection's sends may hold buffers of one so many-th of that bound.
   static constexpr int64_t kConnectionHeldShare = 2;
   // Notifications in a row that report a copy before a connection is given up on.
   static constexpr uint8_t kMaxCopied = 3;
@@ -82,8 +82,8 @@ class ZeroCopySends {
   void Cancel(ConnectionSlot& slot);
 
   int64_t pinned_bytes() const { return pinned_bytes_; }
-  // What is held beyond the options' bound, after that was lowered: no more is, and the
-  // peers' acknowledgements bring it down.
+  // What is held beyond the options' bound, after that was lowered. No send adds to these bytes,
+  // and the peers' acknowledgements bring them down.
   int64_t excess_bytes() const {
     return std::max<int64_t>(0, held_bytes_ - options_.zero_copy_max_pinned_bytes);
   }

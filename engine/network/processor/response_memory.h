@@ -53,7 +53,7 @@ class ResponseMemory {
   std::unique_ptr<SlotStream> TakeStream(ConnectionSlot& slot);
 
   // --- each turn -----------------------------------------------------------------
-  // `lent_bytes`: zero copy pins so much beyond its own bound, after that bound was lowered.
+  // `lent_bytes`: zero copy holds so much beyond its own bound, after that bound was lowered.
   void RunOnce(int64_t lent_bytes) {
     if (budget_.bounded()) UpdateShare(lent_bytes);
     if (has_waiters()) ServeWaiters();

@@ -444,6 +444,7 @@ TEST_F(ResponseSenderTest, PiecesAreCopiedOnceTheirBuffersTakeHalfOfTheBound) {
   options_.connection.zero_copy_max_pinned_bytes = 0;
   EXPECT_EQ(Sender().zero_copy_excess_bytes(), 32'000);
   for (const Submission& send : pending) Notify(send);
+  EXPECT_EQ(slot_->zero_copy_held_bytes, 0U);
 }
 
 TEST_F(ResponseSenderTest, WhatIsPinnedBeyondALoweredBoundIsTold) {
