@@ -82,8 +82,8 @@ class ZeroCopySends {
   void Cancel(ConnectionSlot& slot);
 
   int64_t pinned_bytes() const { return pinned_bytes_; }
-  // What is held beyond the options' bound, after that was lowered. No send adds to these bytes,
-  // and the peers' acknowledgements bring them down.
+  // The records hold so many bytes beyond the options' bound, after that bound was lowered. No send
+  // adds to these bytes, and the peers' acknowledgements bring them down.
   int64_t excess_bytes() const {
     return std::max<int64_t>(0, held_bytes_ - options_.zero_copy_max_pinned_bytes);
   }
