@@ -98,6 +98,7 @@ gyre_cc_test(
     deps = [
         "//engine/base:endian",
         "//engine/base:limits",
+        "//engine/base:round_up",
         "//engine/memory:buffer",
         "//engine/network:frame_decoder",
         "//engine/network/connection:network_receive",

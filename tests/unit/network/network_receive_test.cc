@@ -1,5 +1,7 @@
 #include "engine/network/connection/network_receive.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <random>
 #include <string>
@@ -8,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/base/limits.h"
+#include "engine/base/round_up.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
@@ -245,7 +248,7 @@ TEST_F(NetworkReceiveTest, AnAnnouncedSizeChargesAndAllocatesWhatCameOfItAlone) 
   Append(prefix + "0123456789");
   std::vector<std::string> frames;
   EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
-  EXPECT_EQ(memory_.used, kPageBytes);  // of the range
+  EXPECT_EQ(memory_.used, getpagesize());  // of the range
   EXPECT_EQ(memory_.partial, memory_.used);
   EXPECT_EQ(memory_.allocated, 0);
   EXPECT_EQ(receive_.missing_bytes(), (50 << 20) + 4 - 14);
@@ -320,15 +323,16 @@ TEST_F(NetworkReceiveTest, ADirectReceiveThatStoppedShortGivesBackWhatItDidNotFi
   EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
   ASSERT_TRUE(receive_.wants_direct());
   memory_.capacity = 200'000;
-  EXPECT_EQ(receive_.TryChargeDirect(256 * 1024, memory_), kPageBytes - 1'000);
+  EXPECT_EQ(receive_.TryChargeDirect(256 * 1024, memory_), getpagesize() - 1'000);
   EXPECT_EQ(receive_.TryChargeDirect(100'000, memory_), 100'000);
   EXPECT_GE(memory_.used, 101'000);
   receive_.OnDirectDone(10'000, memory_);
-  EXPECT_EQ(memory_.used, 3 * kPageBytes);  // of 11,000 bytes
+  const int touched_bytes = RoundUp(11'000, getpagesize());
+  EXPECT_EQ(memory_.used, touched_bytes);
   // The rest of the last page is there, whoever waits.
   memory_.capacity = memory_.used;
-  EXPECT_EQ(receive_.TryChargeDirect(256 * 1024, memory_), 3 * kPageBytes - 11'000);
-  receive_.OnDirectDone(3 * kPageBytes - 11'000, memory_);
+  EXPECT_EQ(receive_.TryChargeDirect(256 * 1024, memory_), touched_bytes - 11'000);
+  receive_.OnDirectDone(touched_bytes - 11'000, memory_);
   EXPECT_EQ(receive_.TryChargeDirect(256 * 1024, memory_), 0);
 }
 
