@@ -352,9 +352,15 @@ absl::Status SocketServer::State::CheckRequestFits(int64_t request_max_bytes) {
 ConnectionOptions SocketServer::State::WithinLimits(ConnectionOptions connection) const {
   SocketServerOptions wanted = options;
   wanted.processor.connection.zero_copy_max_pinned_bytes = connection.zero_copy_max_pinned_bytes;
-  const ConnectionOptions planned = WithBudget(std::move(wanted)).processor.connection;
-  connection.zero_copy_max_pinned_bytes = planned.zero_copy_max_pinned_bytes;
-  connection.response_budget_bytes = planned.response_budget_bytes;
+  connection.zero_copy_max_pinned_bytes =
+      WithBudget(std::move(wanted)).processor.connection.zero_copy_max_pinned_bytes;
+  const ConnectionOptions& at_start = options.processor.connection;
+  connection.response_budget_bytes = at_start.response_budget_bytes;
+  if (options.memory_limit_bytes <= 0) return connection;
+  // The application keeps its part of the first plan, so the answers alone pay for the change.
+  connection.response_budget_bytes -=
+      (connection.zero_copy_max_pinned_bytes - at_start.zero_copy_max_pinned_bytes) *
+      options.processor.response_budget_processors;
   return connection;
 }
 

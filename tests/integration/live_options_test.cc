@@ -226,6 +226,7 @@ TEST(LiveOptions, WhatZeroCopyMayPinComesFromTheAnswersPart) {
   SocketServerOptions planned;
   TestServer server("", testing::Echo, [&planned](SocketServerOptions& options) {
     options.memory_limit_bytes = 512 << 20;
+    options.has_application_part = true;  // That part cannot change.
     planned = options;
   });
   const MemoryPlan plan = *PlanMemory(planned);
@@ -238,7 +239,7 @@ TEST(LiveOptions, WhatZeroCopyMayPinComesFromTheAnswersPart) {
     const ConnectionOptions& now = server.server().connection_options();
     EXPECT_LE(now.zero_copy_max_pinned_bytes, pinned);
     EXPECT_LE(now.zero_copy_max_pinned_bytes * processors,
-              (plan.response_bytes + plan.pinned_bytes * processors) / 4);
+              (plan.response_bytes + plan.pinned_bytes * processors + plan.application_bytes) / 4);
     EXPECT_EQ(now.response_budget_bytes + now.zero_copy_max_pinned_bytes * processors,
               plan.response_bytes + plan.pinned_bytes * processors);
     if (pinned <= 1 << 20) EXPECT_EQ(now.zero_copy_max_pinned_bytes, pinned);
