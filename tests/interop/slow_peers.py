@@ -9,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 import kafka_wire as wire
 from admin_pages import AdminGyred
 from calls import wait_until
-from harness import Gyred, check, check_equal
+from harness import Gyred, check, check_equal, skip_if_sanitized
+from limited import LimitedGyred
 from live_flags import metric
 from short_memory import least_memory
 
@@ -19,20 +20,32 @@ WAITS = "network_memory_waits_total"
 BATCHES = 16
 
 
-def fill(server: Gyred) -> None:
-    """Gives the topic "full" 16 MB."""
-    batch = wire.batch([(None, bytes(1_000_000))])
+def fill(server: Gyred, topic: str = "full", batch_count: int = BATCHES, value_bytes: int = 1_000_000) -> None:
+    batch = wire.batch([(None, bytes(value_bytes))])
     with wire.Connection(server.port) as client:
-        check_equal(client.create_topic("full"), 0, "CreateTopics")
-        wait_until(lambda: client.produce("full", 0, batch)[0] == 0, "the topic")
-        for _ in range(BATCHES - 1):
-            check_equal(client.produce("full", 0, batch)[0], 0, "Produce")
+        check_equal(client.create_topic(topic), 0, "CreateTopics")
+        wait_until(lambda: client.produce(topic, 0, batch)[0] == 0, "the topic")
+        for _ in range(batch_count - 1):
+            check_equal(client.produce(topic, 0, batch)[0], 0, "Produce")
+
+
+def wanted_records(topic: str = "full", offset: int = 0) -> bytes:
+    return wire.string(topic) + wire.array([wire.int32(0) + wire.int64(offset) + wire.int32(32 << 20)])
+
+
+def wanted_errors(answer_bytes: int) -> bytes:
+    """A topic that does not exist. Each of its partitions takes 30 bytes of the answer's buffer."""
+    partitions = [wire.int32(number) + wire.int64(0) + wire.int32(1) for number in range(answer_bytes // 30)]
+    return wire.string("absent") + wire.array(partitions)
+
+
+def fetch_body(topics: list[bytes], max_wait_ms: int = 0) -> bytes:
+    limits = wire.int32(max_wait_ms) + wire.int32(1) + wire.int32(32 << 20)
+    return wire.int32(-1) + limits + wire.int8(0) + wire.array(topics)
 
 
 def send_fetch(client: wire.Connection, offset: int = 0, max_wait_ms: int = 0) -> None:
-    partition = wire.int32(0) + wire.int64(offset) + wire.int32(32 << 20)
-    client.send(wire.FETCH, 4, wire.int32(-1) + wire.int32(max_wait_ms) + wire.int32(1) + wire.int32(32 << 20) +
-                wire.int8(0) + wire.array([wire.string("full") + wire.array([partition])]))
+    client.send(wire.FETCH, 4, fetch_body([wanted_records(offset=offset)], max_wait_ms))
 
 
 def send_large_question(client: wire.Connection, answer_bytes: int) -> None:
@@ -127,6 +140,39 @@ def slow_readers_stay_while_others_wait_for_memory(binary: str, scratch: str) ->
             reader.result()
 
 
+def readers_that_stop_among_the_records_stay_within_the_memory_limit(binary: str, scratch: str) -> str:
+    """The end of each answer keeps the whole buffer alive, of which the reader has taken nearly all."""
+    skip_if_sanitized("a sanitizer's own memory hides the resident size")
+    body = fetch_body([wanted_errors(900_000), wanted_records(), wanted_errors(30)])
+    flags = [*ONE_THREAD, "--zero_copy_min_bytes=-1"]
+    with LimitedGyred(binary, os.path.join(scratch, "stopped"), flags) as server, contextlib.ExitStack() as stack:
+        fill(server)
+        for _ in range(150):
+            client = stack.enter_context(wire.Connection(server.port))
+            client.send(wire.FETCH, 4, body)
+            with contextlib.suppress(wire.Closed):
+                client.read_exactly(1_000_000)
+        return server.check_peak("answers that were read in part")
+
+
+def zero_copy_to_readers_that_never_read_stays_within_the_memory_limit(binary: str, scratch: str) -> str:
+    """Only the first slice of each answer's buffer leaves by zero copy, and keeps that buffer alive. The small parts
+    at the end have the rest copied into the socket."""
+    skip_if_sanitized("a sanitizer's own memory hides the resident size")
+    body = fetch_body([wanted_errors(17_000), wanted_records("sent"), wanted_errors(600_000), wanted_records("copied"),
+                       wanted_errors(30)])
+    with LimitedGyred(binary, os.path.join(scratch, "unread"), ONE_THREAD) as server, contextlib.ExitStack() as stack:
+        fill(server, "sent", 1, 20_000)
+        fill(server, "copied", 1, 500)
+        for _ in range(60):
+            client = stack.enter_context(wire.Connection(server.port))
+            with contextlib.suppress(wire.Closed):
+                for _ in range(5):
+                    client.send(wire.FETCH, 4, body)
+                client.read_exactly(4)
+        return server.check_peak("answers that wait in their sockets")
+
+
 def client_that_closes_during_a_fetch_frees_its_place(binary: str, scratch: str) -> None:
     with AdminGyred(binary, os.path.join(scratch, "closes"), WATCHED) as server:
         fill(server)
@@ -148,5 +194,7 @@ ALL = [
     half_closed_clients_leave_the_kernels_workers_to_others,
     slow_reader_is_not_idle,
     slow_readers_stay_while_others_wait_for_memory,
+    readers_that_stop_among_the_records_stay_within_the_memory_limit,
+    zero_copy_to_readers_that_never_read_stays_within_the_memory_limit,
     client_that_closes_during_a_fetch_frees_its_place,
 ]

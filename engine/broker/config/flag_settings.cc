@@ -273,7 +273,8 @@ std::vector<Setting> TransferFlags() {
           .Between(0, kGiB)
           .Live()
           .Text("The most bytes of buffers that the zero-copy sends of each network thread hold. "
-                "Each send counts its whole buffers. One connection may hold half of the limit, "
+                "Each send counts its whole buffers, even if it takes only a slice of them. "
+                "One connection may hold half of the limit, "
                 "and have an eighth of the limit unacknowledged. Further sends are copied. The "
                 "limit is capped at a quarter of the memory that memory_limit_bytes leaves for "
                 "answers."),

@@ -140,7 +140,7 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   int64_t paced_sent_bytes = 0;       // of traffic.sent_bytes, what send_pace knows of
   int64_t dispatch_bytes = 0;         // of requests, taken in turn `dispatch_turn`
   uint32_t turn_bytes = 0;            // of a file, sent in this turn; stops at its maximum
-  uint32_t zero_copy_held_bytes = 0;  // of the whole buffers of its pending zero-copy sends
+  uint32_t zero_copy_held_bytes = 0;  // of the whole blocks of its pending zero-copy sends
   int32_t answer_bytes = 0;           // of the last answer: what the next one may take
   int32_t granted_bytes = 0;          // by the memory budget and not yet used, for `granted_use`
   int64_t counted_ahead_bytes = 0;    // of what was received and not looked at, in the budget

@@ -101,19 +101,27 @@ void OutputQueue::ForEachGathered(int count, Visit visit) const {
   for (ConnectionRequest* request = first_; count > 0; request = request->next_in_order) {
     const auto& list = request->response().parts();
     for (; index < list.size() && count > 0; ++index, --count) {
-      visit(std::get<Buffer>(list[index]));
+      visit(request->response(), std::get<Buffer>(list[index]));
     }
     index = 0;
   }
 }
 
 void OutputQueue::HoldGathered(int count, std::vector<Buffer>* out) const {
-  ForEachGathered(count, [out](const Buffer& buffer) { out->push_back(buffer); });
+  ForEachGathered(count,
+                  [out](const NetworkSend&, const Buffer& buffer) { out->push_back(buffer); });
 }
 
 int64_t OutputQueue::GatheredBufferBytes(int count) const {
   int64_t bytes = 0;
-  ForEachGathered(count, [&bytes](const Buffer& buffer) { bytes += buffer.size_bytes(); });
+  const BufferBlock* counted = nullptr;
+  ForEachGathered(count, [&](const NetworkSend& response, const Buffer& buffer) {
+    if (buffer.block() == nullptr || response.IsCached(buffer)) {
+      bytes += buffer.size_bytes();
+    } else if (std::exchange(counted, buffer.block()) != buffer.block()) {
+      bytes += counted->capacity_bytes;
+    }
+  });
   return bytes;
 }
 

@@ -61,7 +61,8 @@ class OutputQueue {
   // References to the first `count` buffers that Gather would give now, for who
   // keeps them beyond Advance.
   void HoldGathered(int count, std::vector<Buffer>* out) const;
-  // The whole size of those buffers, of which Gather may give less.
+  // The memory that those buffers keep alive: their whole blocks, of which a buffer may be a small
+  // slice. A cached buffer counts only its own size, because the cache has planned its block.
   int64_t GatheredBufferBytes(int count) const;
   // The next part is a slice: is there any ready part behind it?
   bool more_after_part() const;

@@ -8,9 +8,9 @@
 // connection's slot, is what the ring's token names: so a notification finds its
 // bytes whatever the connection does meanwhile.
 //
-// A record holds whole buffers, also where it pins only a piece of them, and may
-// outlive their response. The processor's bound therefore applies to the held bytes.
-// A buffer counts once for each record that holds it.
+// A record holds the whole blocks of its buffers, also where it pins only a piece of them,
+// and may outlive their response. The processor's bound therefore applies to the held bytes.
+// A block counts for each record that holds it.
 //
 // Zero copy is switched off for a connection whose notifications say that the
 // kernel copied after all (always on loopback), and whose socket refuses it.

@@ -7,6 +7,7 @@
 #ifndef GYRE_ENGINE_NETWORK_REQUEST_NETWORK_SEND_H_
 #define GYRE_ENGINE_NETWORK_REQUEST_NETWORK_SEND_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <variant>
@@ -30,6 +31,8 @@ class NetworkSend {
   // Empty parts are dropped.
   void Append(Buffer buffer) {
     if (buffer.empty()) return;
+    if (first_block_bytes_ == 0) first_block_ = buffer.block();
+    if (buffer.block() == first_block_) first_block_bytes_ += buffer.size_bytes();
     size_bytes_ += buffer.size_bytes();
     parts_.emplace_back(std::move(buffer));
   }
@@ -55,15 +58,23 @@ class NetworkSend {
   int64_t size_bytes() const { return size_bytes_; }
   // False: something that cannot be sent was appended, and is missing.
   bool valid() const { return valid_; }
-  // What of it is memory; the rest are references to files.
+  // What of it is memory; the rest are references to files. The first buffer may be cut into
+  // slices around other parts. Any slice keeps that buffer alive, so all count until the last has
+  // left.
   int64_t memory_bytes() const {
-    int64_t bytes = 0;
+    int64_t first_bytes = 0;
+    int64_t other_bytes = 0;
     for (const Part& part : parts_) {
       const Buffer* buffer = std::get_if<Buffer>(&part);
-      if (buffer == nullptr || buffer->empty()) continue;
-      if (cache_ == nullptr || buffer->block()->owner != cache_) bytes += buffer->size_bytes();
+      if (buffer == nullptr || buffer->empty() || IsCached(*buffer)) continue;
+      (buffer->block() == first_block_ ? first_bytes : other_bytes) += buffer->size_bytes();
     }
-    return bytes;
+    // The slices may also have grown through parts().
+    return other_bytes + (first_bytes == 0 ? 0 : std::max(first_bytes, first_block_bytes_));
+  }
+  // Precondition: `buffer` is one of the parts, and not empty.
+  bool IsCached(const Buffer& buffer) const {
+    return cache_ != nullptr && buffer.block()->owner == cache_;
   }
   bool empty() const { return parts_.empty(); }
   absl::InlinedVector<Part, 2>& parts() { return parts_; }
@@ -73,6 +84,8 @@ class NetworkSend {
   absl::InlinedVector<Part, 2> parts_;
   int64_t size_bytes_ = 0;
   const BufferOwner* cache_ = nullptr;
+  const BufferBlock* first_block_ = nullptr;  // only compared, since it may have been freed
+  int64_t first_block_bytes_ = 0;             // of all appended slices of that block
   bool valid_ = true;
 };
 

@@ -111,6 +111,42 @@ TEST_F(OutputQueueTest, TrimmingTheFrontLeavesTheUnsentBytes) {
   }
 }
 
+TEST_F(OutputQueueTest, ABufferThatIsCutCountsUntilItsLastSliceHasLeft) {
+  ConnectionRequest* const request = Push();
+  const Buffer whole = Buffer::CopyOf("0123456789");
+  NetworkSend send(whole.Slice(0, 8));
+  send.Append(Buffer::CopyOf("abc"));
+  send.Append(whole.Slice(8, 2));
+  send.Append(Buffer::CopyOf("z"));
+  RequestPtr(request).Reply(std::move(send));
+  queue_.MarkReady(request);
+  EXPECT_EQ(request->response().memory_bytes(), 14);
+  EXPECT_EQ(SendSome(11), "01234567abc");
+  EXPECT_EQ(request->response().memory_bytes(), 11);
+  EXPECT_EQ(SendSome(2), "89");
+  EXPECT_EQ(request->response().memory_bytes(), 1);
+}
+
+TEST_F(OutputQueueTest, GatheredSlicesHoldTheirWholeBlockUnlessItIsCached) {
+  struct Cache final : BufferOwner {
+    void Release(BufferBlock* block) override { Buffer::Free(block); }
+  } cache;
+  ConnectionRequest* const request = Push();
+  const Buffer whole = Buffer::Allocate(1000);
+  const Buffer cached = Buffer::Allocate(5000);
+  cached.block()->owner = &cache;
+  NetworkSend send(whole.Slice(0, 10));
+  send.AppendCached(cached.Slice(0, 20));
+  send.Append(whole.Slice(10, 10));
+  send.Append(Buffer::Allocate(300));
+  RequestPtr(request).Reply(std::move(send));
+  queue_.MarkReady(request);
+  EXPECT_EQ(queue_.GatheredBufferBytes(1), 1000);
+  EXPECT_EQ(queue_.GatheredBufferBytes(3), 1020);
+  EXPECT_EQ(queue_.GatheredBufferBytes(4), 1320);
+  request->ReleaseResponse();
+}
+
 TEST_F(OutputQueueTest, MoreFollowsOnlyWhenSomethingReadyDoes) {
   ConnectionRequest* a = Push();
   Push();

@@ -417,7 +417,7 @@ TEST_F(ResponseSenderTest, AShortSendStillCountsAllItsBuffers) {
   const Submission first = ring_.Take();
   Sent(first, 3500);
   options_.connection.zero_copy_max_pinned_bytes = 0;
-  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 7000);
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 3 * 4096);  // their slots
   Notify(first);
   EXPECT_EQ(Sender().zero_copy_excess_bytes(), 0);
   Polled(POLLOUT);
@@ -425,6 +425,7 @@ TEST_F(ResponseSenderTest, AShortSendStillCountsAllItsBuffers) {
 }
 
 TEST_F(ResponseSenderTest, PiecesAreCopiedOnceTheirBuffersTakeHalfOfTheBound) {
+  options_.connection.zero_copy_max_pinned_bytes = 64 * 1024;
   // The plain send of each answer leaves a last piece that fits the share of pinned bytes.
   const auto send_last_piece = [this] {
     Respond({16'000});
@@ -442,19 +443,19 @@ TEST_F(ResponseSenderTest, PiecesAreCopiedOnceTheirBuffersTakeHalfOfTheBound) {
   EXPECT_EQ(third.kind, Kind::kSend);
   PlainSent(third);
   options_.connection.zero_copy_max_pinned_bytes = 0;
-  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 32'000);
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 32 * 1024);
   for (const Submission& send : pending) Notify(send);
   EXPECT_EQ(slot_->zero_copy_held_bytes, 0U);
 }
 
 TEST_F(ResponseSenderTest, WhatIsPinnedBeyondALoweredBoundIsTold) {
-  Respond({4000});
+  Respond({4096});
   const Submission send = ring_.Take();
   EXPECT_EQ(Sender().zero_copy_excess_bytes(), 0);
   options_.connection.zero_copy_max_pinned_bytes = 1000;
-  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 3000);
-  Sent(send, 4000);
-  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 3000);
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 3096);
+  Sent(send, 4096);
+  EXPECT_EQ(Sender().zero_copy_excess_bytes(), 3096);
   Notify(send);
   EXPECT_EQ(Sender().zero_copy_excess_bytes(), 0);
 }
