@@ -5,7 +5,7 @@ import calls
 import kafka_wire as wire
 from cluster.leading import NEVER_LAGS
 from cluster.scripted_controller import scripted_cluster
-from harness import check_equal
+from harness import check, check_equal
 from power_cut import PARTITIONS, aside_files, await_room, until_power_cut
 
 VALUES = [b"order%d" % number for number in range(4)]
@@ -95,5 +95,22 @@ def truncated_follower_replays_only_its_new_records(site):
         check_recovery(controller, cluster, leader=cluster[1], follower=cluster[3], latecomer=cluster[2])
 
 
+def unclean_election_of_the_last_leader_loses_nothing(site):
+    """Kafka's controller trusts no replica that has stopped uncleanly, and falls back on the last leader."""
+    with site.cluster("gyred gyred gyred", settings=NEVER_LAGS) as cluster:
+        cluster.create_topic("orders", [[1, 2, 3]] * PARTITIONS, {"min.insync.replicas": 2})
+        for broker in cluster.brokers:
+            await_room(broker)
+        produce_until_power_cut(cluster, cluster[1])
+        cluster.start()
+        for partition in range(PARTITIONS):
+            cluster.await_isr("orders", {1, 2, 3}, partition)
+            cluster.produce("orders", [b"after the cut"], partition)
+            check_equal(cluster.values("orders", partition), [*VALUES, b"after the cut"],
+                        f"the records of orders-{partition}")
+        check(any("UNCLEAN partition change" in node.log() for node in cluster.controllers), "no unclean election")
+
+
 def register(suite):
+    suite.add(unclean_election_of_the_last_leader_loses_nothing, long=True)
     suite.add(former_follower_serves_all_committed_records, truncated_follower_replays_only_its_new_records)
