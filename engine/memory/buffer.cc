@@ -31,6 +31,10 @@ void Buffer::Free(BufferBlock* block) {
   ::operator delete(block);
 }
 
+bool Buffer::IsSmallPartOfHeapBlock() const {
+  return !empty() && block_->owner == &heap_owner && size_bytes_ < block_->capacity_bytes / 2;
+}
+
 Buffer Buffer::CopyOf(absl::string_view bytes) {
   Buffer buffer = Allocate(static_cast<uint32_t>(bytes.size()));
   if (!bytes.empty()) std::memcpy(buffer.data(), bytes.data(), bytes.size());

@@ -50,6 +50,18 @@ FrameDecoder::Verdict InspectStateless(const FrameDecoder& decoder, absl::string
   return verdict;
 }
 
+// Waiting bytes count by their size, but keep their whole block alive. The pools are bounded, and
+// the heap is not.
+void MaybeShrink(ReceivedPieces::Piece& piece, ReceiveMemory& memory) {
+  if (!piece.bytes.IsSmallPartOfHeapBlock() ||
+      piece.bytes.block()->capacity_bytes <= kLeastBlockBytes) {
+    return;
+  }
+  Buffer copy = memory.Allocate(piece.bytes.size_bytes());
+  std::copy_n(piece.bytes.data(), piece.bytes.size_bytes(), copy.data());
+  piece = {std::move(copy), 0};
+}
+
 }  // namespace
 
 void NetworkReceive::Append(Buffer bytes, ReceiveMemory& memory) {
@@ -71,6 +83,11 @@ void NetworkReceive::Append(Buffer bytes, ReceiveMemory& memory) {
     return;
   }
   pending_.PushBack({std::move(bytes), 0}, memory);
+  MaybeShrink(pending_.back(), memory);
+}
+
+void NetworkReceive::MaybeShrinkFront(ReceiveMemory& memory) {
+  if (pending_bytes_ > 0) MaybeShrink(pending_.front(), memory);
 }
 
 bool NetworkReceive::MayHoldFrame(const FrameDecoder& decoder) const {

@@ -94,6 +94,9 @@ class NetworkReceive {
   // Received bytes, in order. Small pieces that must wait are packed together.
   void Append(Buffer bytes, ReceiveMemory& memory);
 
+  // For the end of a run of frames: moves the bytes that must wait out of a much larger block.
+  void MaybeShrinkFront(ReceiveMemory& memory);
+
   // The next whole frame. On kInvalid `*reason` says why. `*frame` may hold an earlier frame.
   Status Next(const FrameDecoder& decoder, ReceiveMemory& memory, Frame* frame,
               const char** reason);

@@ -24,6 +24,7 @@ gyre_cc_library(
     ],
     deps = [
         ":scarce_buffer_owner",
+        "//engine/base:limits",
         "//engine/base:ref_ptr",
         "//engine/concurrent:mutex",
         "//engine/network/request:network_send",

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/base/limits.h"
 #include "engine/network/push/scarce_buffer_owner.h"
 #include "glog/logging.h"
 
@@ -14,6 +15,12 @@ namespace {
 
 // Keeps a backlog far from the wrap-around of a link's sums.
 constexpr int64_t kMaxBacklogBytes = int64_t{1} << 30;
+
+// Received bytes lie on the heap while the slab is full. A larger block is the application's own,
+// which many pushes share.
+bool IsSmallPartOfAReceive(const Buffer& buffer) {
+  return buffer.IsSmallPartOfHeapBlock() && buffer.block()->capacity_bytes <= kSlabMaxBytes;
+}
 
 ConnectionLink::Phase PhaseAfter(Push::Kind kind) {
   if (kind == Push::Kind::kClose) return ConnectionLink::Phase::kClosing;
@@ -104,7 +111,7 @@ Push PushRouter::PushOf(const NetworkSend& message) {
                .parts = message.parts()};
   for (NetworkSend::Part& part : push.parts) {
     Buffer* const buffer = std::get_if<Buffer>(&part);
-    if (buffer != nullptr && ScarceBufferOwner::Owns(*buffer)) {
+    if (buffer != nullptr && (ScarceBufferOwner::Owns(*buffer) || IsSmallPartOfAReceive(*buffer))) {
       *buffer = Buffer::CopyOf(buffer->view());
     }
   }

@@ -251,6 +251,16 @@ TEST_P(PushTest, UnreadPushOfAFrameHoldsNoReceiveBuffer) {
   EXPECT_TRUE(absl::EndsWith(peer.client.Read(kStallBytes + 4), "news"));
 }
 
+TEST_P(PushTest, UnreadPushOfASmallSliceHoldsNoHeapBlock) {
+  Start();
+  Peer peer = Connect();
+  const Buffer received = Buffer::CopyOf("news" + std::string(30'000, 'x'));
+  peer.handle.Send(Pattern(kStallBytes, 1));
+  peer.handle.Send(received.Slice(0, 4));
+  EXPECT_EQ(received.block()->references, 1U);
+  EXPECT_TRUE(absl::EndsWith(peer.client.Read(kStallBytes + 4), "news"));
+}
+
 TEST_P(PushTest, BroadcastsStayInOrderThroughResizes) {
   constexpr int kPeers = 200;  // more than a turn serves
   Start();

@@ -590,6 +590,22 @@ TEST_F(NetworkReceiveTest, BytesSeenBeyondALargeFrameDoNotKeepItsRange) {
   EXPECT_EQ(frame.payload.block()->references.load(), 1);
 }
 
+TEST_F(NetworkReceiveTest, ASmallRestLeavesItsHeapBlock) {
+  const Buffer received = Buffer::CopyOf(Framed(std::string(30'000, 'x')) + Framed("waits"));
+  receive_.Append(received, memory_);
+  receive_.MaybeShrinkFront(memory_);
+  EXPECT_EQ(memory_.allocated, 0);
+  receive_.SkipFront(30'004);
+  receive_.MaybeShrinkFront(memory_);
+  EXPECT_EQ(received.block()->references, 1U);
+  // A stream may decode far fewer bytes than it had room for.
+  receive_.Append(received.Slice(0, 5'000), memory_);
+  EXPECT_EQ(received.block()->references, 1U);
+  std::vector<std::string> frames;
+  EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
+  EXPECT_EQ(frames, std::vector<std::string>{"waits"});
+}
+
 TEST_F(NetworkReceiveTest, FewBytesThatWaitTakeLittleMemory) {
   for (int i = 0; i < 3; ++i) Append("x");
   EXPECT_EQ(receive_.unparsed_bytes(), 3);
