@@ -140,7 +140,7 @@ bool ResponseSender::FlushStream(ConnectionSlot& slot) {
     return false;
   }
   if (stream.unsent.empty()) stream.unsent = stream.protocol->Encode({});
-  gatherer_.CountInFlight(stream.unsent.size_bytes());
+  if (stream.piece_bytes == 0) CountPiece(stream, stream.unsent.size_bytes());
   SetBusy(slot, SendOperation::kSend);
   connection.OnOperationSubmitted();
   const int64_t bytes = slot.lead.Limit(stream.unsent.size_bytes());
@@ -155,9 +155,14 @@ void ResponseSender::OnSendDone(ConnectionSlot& slot, int32_t bytes) {
   slot.traffic.sent_bytes += bytes;
   if (slot.stream == nullptr) return slot.output.Advance(bytes);
   Buffer& unsent = slot.stream->unsent;
-  gatherer_.CountInFlight(-int64_t{unsent.size_bytes()});
   unsent.RemovePrefix(static_cast<uint32_t>(bytes));
-  if (unsent.empty()) unsent.Reset();
+  if (!unsent.empty()) return;
+  unsent.Reset();
+  CountPiece(*slot.stream, 0);
+}
+
+void ResponseSender::CountPiece(SlotStream& stream, int64_t bytes) {
+  gatherer_.CountInFlight(bytes - std::exchange(stream.piece_bytes, bytes));
 }
 
 bool ResponseSender::CopyParts() const {
@@ -526,6 +531,9 @@ void ResponseSender::ReleaseTransfer(ConnectionSlot& slot) {
   transfers_.Release(std::exchange(slot.transfer, nullptr));
 }
 
-void ResponseSender::Abandon(ConnectionSlot& slot) { ReleaseTransfer(slot); }
+void ResponseSender::Abandon(ConnectionSlot& slot) {
+  ReleaseTransfer(slot);
+  if (slot.stream != nullptr) CountPiece(*slot.stream, 0);
+}
 
 }  // namespace gyre

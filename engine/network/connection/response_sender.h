@@ -118,6 +118,7 @@ class ResponseSender {
   // True: no encoded byte and no output of the stream's own waits.
   bool FlushStream(ConnectionSlot& slot);
   void OnSendDone(ConnectionSlot& slot, int32_t bytes);
+  void CountPiece(SlotStream& stream, int64_t bytes);
   // True, for these three: go on at once.
   bool SendBuffers(ConnectionSlot& slot);
   bool SendNow(ConnectionSlot& slot, iovec* parts, int count);

@@ -28,7 +28,7 @@ class StreamGatherer {
   // read at once. `pop_front` must take a finished answer out of `output`.
   Piece Gather(OutputQueue& output, int64_t max_slice_bytes, absl::FunctionRef<void()> pop_front);
 
-  // Counts the encoded bytes in this processor's sends. Each slow reader holds a piece, so the
+  // Counts the encoded pieces that have not wholly left. Each slow reader holds a piece, so the
   // pieces shrink as the count grows.
   void CountInFlight(int64_t change_bytes) { in_flight_bytes_ += change_bytes; }
 

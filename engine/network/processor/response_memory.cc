@@ -25,6 +25,13 @@ constexpr int64_t kPeersPart = 2;
 
 bool IsPeer(const ConnectionSlot& slot) { return slot.session.marks.Has(SessionMarks::kPeer); }
 
+// An answer with thousands of file slices has more bytes in its list of parts than in its buffers.
+int64_t HeldBytes(const NetworkSend& response) {
+  const size_t part_count = response.parts().capacity();
+  const size_t list_bytes = part_count > kGatherParts ? part_count * sizeof(NetworkSend::Part) : 0;
+  return response.memory_bytes() + static_cast<int64_t>(list_bytes);
+}
+
 // Takes peers out of the candidates for closing, as long as the peers fit into their part.
 void SparePeers(int64_t capacity_bytes, std::vector<ReaderHolder>& holders) {
   int64_t room_bytes = capacity_bytes / kPeersPart;
@@ -77,7 +84,7 @@ void ResponseMemory::CountRequests(ConnectionSlot& slot, ConnectionRequest* firs
 void ResponseMemory::CountAnswer(ConnectionSlot& slot, ConnectionRequest* request) {
   if (!budget_.bounded()) return;
   if (std::exchange(request->counts_in_budget, false)) budget_.OnAnswered();
-  const int64_t bytes = request->response().memory_bytes();
+  const int64_t bytes = HeldBytes(request->response());
   budget_.Learn(bytes);
   slot.large_responses = bytes > ResponseBudget::kSmallBytes;
   Hold(slot, request, bytes);
@@ -120,9 +127,10 @@ void ResponseMemory::CountSent(ConnectionSlot& slot) {
   }
   // Parts leave, and pieces of files are read into memory.
   ConnectionRequest* const front = slot.output.front();
-  if (front != nullptr) Hold(slot, front, front->response().memory_bytes());
+  if (front != nullptr) Hold(slot, front, HeldBytes(front->response()));
   if (slot.stream == nullptr) return;
-  const int64_t unsent_bytes = slot.stream->unsent.size_bytes();
+  const int64_t unsent_bytes =
+      std::max<int64_t>(slot.stream->piece_bytes, slot.stream->unsent.size_bytes());
   ChangeAnswers(slot,
                 unsent_bytes - std::exchange(slot.stream->counted_unsent_bytes, unsent_bytes));
 }

@@ -172,6 +172,27 @@ TEST_P(TlsPeerTest, ReceiveOfALargeFrameCountsAndShrinksWithTheBudget) {
   EXPECT_LT(peak_with(int64_t{512} << 10), 100'000);
 }
 
+TEST_P(TlsPeerTest, StalledReadersCountTheirWholePiecesAndShrinkTheNext) {
+  constexpr int64_t kLargePieceBytes = 240 << 10;
+  constexpr int kReaders = 100;
+  const Buffer answer = Buffer::CopyOf(std::string(4 << 20, 'x'));
+  Start(
+      [answer](RequestPtr request) {
+        NetworkSend send;
+        send.AppendCached(answer);  // So only the encrypted pieces count.
+        request.Reply(std::move(send));
+      },
+      [](SocketServerOptions& options) { options.num_network_threads = 1; });
+  std::deque<TlsClient> readers;
+  for (int i = 0; i < kReaders; ++i) {
+    readers.push_back(Connect());
+    readers.back().SendFrame("all");
+    ASSERT_EQ(readers.back().Read(1), "x");
+    if (i == 0) EXPECT_TRUE(AwaitTrue([&] { return HeldBytes() >= kLargePieceBytes; }));
+  }
+  EXPECT_LT(HeldBytes(), kReaders * kLargePieceBytes / 3);
+}
+
 TEST_P(TlsPeerTest, OversizedRecordIsRefusedByItsHeader) {
   Start();
   Client early(server_->port());
