@@ -173,6 +173,40 @@ def zero_copy_to_readers_that_never_read_stays_within_the_memory_limit(binary: s
         return server.check_peak("answers that wait in their sockets")
 
 
+def small_requests_that_wait_behind_a_large_one_take_little_memory(binary: str, scratch: str) -> None:
+    """The last fetch of each client would wait in the block that the produce was received into."""
+    def add_clients(count: int) -> int:
+        for _ in range(count):
+            client = stack.enter_context(wire.Connection(server.port))
+            client.send_raw(b"".join(wire.data(client.header(key, 4) + body) for key, body in requests))
+            client.receive()
+        return server.status_bytes("RssAnon")
+
+    skip_if_sanitized("a sanitizer's own memory hides the resident size")
+    fetch = wire.FETCH, fetch_body([wanted_records()])
+    requests = (wire.PRODUCE, wire.Connection.produce_body("full", 99, bytes(30_000))), fetch, fetch
+    flags = [*ONE_THREAD, "--socket_send_buffer_bytes=16384"]
+    with LimitedGyred(binary, os.path.join(scratch, "behind"), flags) as server, contextlib.ExitStack() as stack:
+        fill(server, batch_count=1)
+        before_bytes = add_clients(300)  # These clients use up the receive buffers and the slab.
+        client_bytes = (add_clients(300) - before_bytes) // 300
+        check(client_bytes < 15_000, f"each further client takes {client_bytes} bytes")
+
+
+def stalled_readers_of_many_small_batches_are_not_closed(binary: str, scratch: str) -> None:
+    """Small file slices are copied ahead of the send, after the answer was admitted as a small one."""
+    body = fetch_body([wanted_records()] * 60)
+    flags = [*ONE_THREAD, "--socket_send_buffer_bytes=16384"]
+    with LimitedGyred(binary, os.path.join(scratch, "copies"), flags) as server, contextlib.ExitStack() as stack:
+        fill(server, batch_count=1, value_bytes=16_000)
+        clients = [stack.enter_context(wire.Connection(server.port)) for _ in range(60)]
+        for client in clients:
+            client.send(wire.FETCH, 4, body)
+            client.socket.recv(1, socket.MSG_PEEK)
+        for client in clients:
+            check(client.receive()[1].rest() > 60 * 16_000, "the answer is incomplete")
+
+
 def client_that_closes_during_a_fetch_frees_its_place(binary: str, scratch: str) -> None:
     with AdminGyred(binary, os.path.join(scratch, "closes"), WATCHED) as server:
         fill(server)
@@ -196,5 +230,7 @@ ALL = [
     slow_readers_stay_while_others_wait_for_memory,
     readers_that_stop_among_the_records_stay_within_the_memory_limit,
     zero_copy_to_readers_that_never_read_stays_within_the_memory_limit,
+    small_requests_that_wait_behind_a_large_one_take_little_memory,
+    stalled_readers_of_many_small_batches_are_not_closed,
     client_that_closes_during_a_fetch_frees_its_place,
 ]

@@ -20,17 +20,13 @@ constexpr int64_t kCopiesOfText = 4;
 // Keeps a consumer that may not wait from asking thousands of times a second.
 constexpr int64_t kPauseWithoutWaitMs = 100;
 
-size_t SizeOf(const NetworkSend::Part& part) {
-  if (const Buffer* block = std::get_if<Buffer>(&part)) return block->size_bytes();
-  return static_cast<size_t>(std::get<FileSlice>(part).size_bytes);
-}
-
 // Cuts `buffer` at the writer's holes and puts the slices there. Precondition: the sizes of the
 // slices add up, hole by hole.
 NetworkSend AssembleResponse(Buffer buffer, const wire::Writer& writer,
                              absl::Span<NetworkSend::Part> slices) {
   if (writer.holes().empty()) return NetworkSend(std::move(buffer));
   NetworkSend send;
+  send.parts().reserve(writer.holes().size() + slices.size() + 1);
   uint32_t sent_bytes = 0;
   size_t next_slice = 0;
   for (const wire::Writer::Hole& hole : writer.holes()) {
@@ -41,7 +37,7 @@ NetworkSend AssembleResponse(Buffer buffer, const wire::Writer& writer,
     while (filled_bytes < hole.size) {
       CHECK_LT(next_slice, slices.size()) << "a hole of the response has no slice";
       NetworkSend::Part& part = slices[next_slice++];
-      filled_bytes += SizeOf(part);
+      filled_bytes += static_cast<size_t>(NetworkSend::SizeOf(part));
       if (Buffer* const block = std::get_if<Buffer>(&part)) {
         send.AppendCached(std::move(*block));
       } else {
@@ -151,7 +147,8 @@ MutationGate RequestContext::MakeMutationGate(bool may_refuse) const {
 }
 
 int32_t RequestContext::ChargeQuota(size_t size_bytes, absl::Span<const NetworkSend::Part> slices) {
-  for (const NetworkSend::Part& part : slices) size_bytes += SizeOf(part);
+  for (const NetworkSend::Part& part : slices)
+    size_bytes += static_cast<size_t>(NetworkSend::SizeOf(part));
   const int32_t time_ms = quota_->ChargeResponse(size_bytes);
   request_->Throttle(int64_t{std::max(time_ms, pause_ms_)} * 1'000'000);
   return time_ms;

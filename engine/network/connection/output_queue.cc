@@ -6,14 +6,6 @@
 #include "glog/logging.h"
 
 namespace gyre {
-namespace {
-
-int64_t SizeOf(const NetworkSend::Part& part) {
-  if (const Buffer* buffer = std::get_if<Buffer>(&part)) return buffer->size_bytes();
-  return std::get<FileSlice>(part).size_bytes;
-}
-
-}  // namespace
 
 void OutputQueue::Push(ConnectionRequest* request) {
   request->next_in_order = nullptr;
@@ -157,7 +149,7 @@ void OutputQueue::Advance(int64_t bytes) {
       carried_bytes_ += static_cast<int32_t>(bytes);
       return;
     }
-    const int64_t left = SizeOf(list[part_]) - part_offset_;
+    const int64_t left = NetworkSend::SizeOf(list[part_]) - part_offset_;
     const int64_t take = std::min(left, bytes);
     bytes -= take;
     part_offset_ += take;

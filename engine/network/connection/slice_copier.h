@@ -23,7 +23,8 @@ class SliceCopier {
       : buffers_(buffers), options_(options), metrics_(metrics) {}
 
   // Works on the front response from part `index` on, and on no more parts than one send takes,
-  // since there may be thousands. False: a file ended early.
+  // since there may be thousands. A small budget of responses allows fewer. False: a file ended
+  // early.
   bool CopySmallSlices(OutputQueue& output, uint32_t index) {
     return index == output.front_parts().size() || CopyFrom(output, index);
   }

@@ -23,6 +23,11 @@ class NetworkSend {
  public:
   using Part = std::variant<Buffer, FileSlice>;
 
+  static int64_t SizeOf(const Part& part) {
+    if (const Buffer* buffer = std::get_if<Buffer>(&part)) return buffer->size_bytes();
+    return std::get<FileSlice>(part).size_bytes;
+  }
+
   NetworkSend() = default;
   explicit NetworkSend(Buffer buffer) { Append(std::move(buffer)); }
   NetworkSend(NetworkSend&&) = default;
@@ -72,7 +77,7 @@ class NetworkSend {
     // The slices may also have grown through parts().
     return other_bytes + (first_bytes == 0 ? 0 : std::max(first_bytes, first_block_bytes_));
   }
-  // Precondition: `buffer` is one of the parts, and not empty.
+  // Precondition: `buffer` is one of the parts, and has a block.
   bool IsCached(const Buffer& buffer) const {
     return cache_ != nullptr && buffer.block()->owner == cache_;
   }
