@@ -32,7 +32,9 @@ void Buffer::Free(BufferBlock* block) {
 }
 
 bool Buffer::IsSmallPartOfHeapBlock() const {
-  return !empty() && block_->owner == &heap_owner && size_bytes_ < block_->capacity_bytes / 2;
+  constexpr uint32_t kMostNegligibleBytes = 256;
+  return !empty() && block_->owner == &heap_owner && size_bytes_ < block_->capacity_bytes / 2 &&
+         block_->capacity_bytes > kMostNegligibleBytes;
 }
 
 Buffer Buffer::CopyOf(absl::string_view bytes) {

@@ -89,8 +89,9 @@ class Buffer {
   bool empty() const { return size_bytes_ == 0; }
   absl::string_view view() const { return {data_, size_bytes_}; }
   BufferBlock* block() const { return block_; }
-  // True if the buffer keeps a block of Allocate's alive that has more than twice its size. Whoever
-  // holds such a buffer for long, and counts only its size, should hold a copy instead.
+  // True if the buffer keeps a block of Allocate's alive that has over twice its size and over 256
+  // bytes. Whoever holds such a buffer for long, and counts only its size, should hold a copy
+  // instead.
   bool IsSmallPartOfHeapBlock() const;
 
   // Shares the block; [offset, offset + size) must lie inside this window.

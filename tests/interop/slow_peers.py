@@ -10,7 +10,7 @@ import kafka_wire as wire
 from admin_pages import AdminGyred
 from calls import wait_until
 from harness import Gyred, check, check_equal, skip_if_sanitized
-from limited import LimitedGyred
+from limited import LIMIT_BYTES, LimitedGyred
 from live_flags import metric
 from short_memory import least_memory
 
@@ -180,15 +180,17 @@ def small_requests_that_wait_behind_a_large_one_take_little_memory(binary: str, 
             client = stack.enter_context(wire.Connection(server.port))
             client.send_raw(b"".join(wire.data(client.header(key, 4) + body) for key, body in requests))
             client.receive()
-        return server.status_bytes("RssAnon")
+        return server.resident_bytes()
 
     skip_if_sanitized("a sanitizer's own memory hides the resident size")
     fetch = wire.FETCH, fetch_body([wanted_records()])
     requests = (wire.PRODUCE, wire.Connection.produce_body("full", 99, bytes(30_000))), fetch, fetch
-    flags = [*ONE_THREAD, "--socket_send_buffer_bytes=16384"]
-    with LimitedGyred(binary, os.path.join(scratch, "behind"), flags) as server, contextlib.ExitStack() as stack:
+    flags = [*WATCHED, "--socket_send_buffer_bytes=16384", f"--memory_limit_bytes={LIMIT_BYTES}",
+             "--socket_request_max_bytes=2000000"]
+    with AdminGyred(binary, os.path.join(scratch, "behind"), flags) as server, contextlib.ExitStack() as stack:
         fill(server, batch_count=1)
-        before_bytes = add_clients(300)  # These clients use up the receive buffers and the slab.
+        before_bytes = add_clients(300)
+        check(metric(server, "gyre_slab_exhausted_total") > 0, "the first clients have not used up the slab")
         client_bytes = (add_clients(300) - before_bytes) // 300
         check(client_bytes < 15_000, f"each further client takes {client_bytes} bytes")
 

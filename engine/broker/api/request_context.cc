@@ -26,7 +26,7 @@ NetworkSend AssembleResponse(Buffer buffer, const wire::Writer& writer,
                              absl::Span<NetworkSend::Part> slices) {
   if (writer.holes().empty()) return NetworkSend(std::move(buffer));
   NetworkSend send;
-  send.parts().reserve(writer.holes().size() + slices.size() + 1);
+  if (slices.size() > 1) send.parts().reserve(writer.holes().size() + slices.size() + 1);
   uint32_t sent_bytes = 0;
   size_t next_slice = 0;
   for (const wire::Writer::Hole& hole : writer.holes()) {

@@ -50,16 +50,16 @@ FrameDecoder::Verdict InspectStateless(const FrameDecoder& decoder, absl::string
   return verdict;
 }
 
+Buffer Copy(const Buffer& bytes, ReceiveMemory& memory) {
+  Buffer copy = memory.Allocate(bytes.size_bytes());
+  std::copy_n(bytes.data(), bytes.size_bytes(), copy.data());
+  return copy;
+}
+
 // Waiting bytes count by their size, but keep their whole block alive. The pools are bounded, and
 // the heap is not.
 void MaybeShrink(ReceivedPieces::Piece& piece, ReceiveMemory& memory) {
-  if (!piece.bytes.IsSmallPartOfHeapBlock() ||
-      piece.bytes.block()->capacity_bytes <= kLeastBlockBytes) {
-    return;
-  }
-  Buffer copy = memory.Allocate(piece.bytes.size_bytes());
-  std::copy_n(piece.bytes.data(), piece.bytes.size_bytes(), copy.data());
-  piece = {std::move(copy), 0};
+  if (piece.bytes.IsSmallPartOfHeapBlock()) piece = {Copy(piece.bytes, memory), 0};
 }
 
 }  // namespace
@@ -142,14 +142,8 @@ inline NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verd
   const int64_t charge_bytes = verdict.frame_bytes() + parse_bytes();
   if (!memory.TryCharge(charge_bytes, MemoryUse::kWhole)) return Refused();
   large_ = false;
-  const auto payload_bytes = static_cast<uint32_t>(verdict.payload_bytes);
-  const char* const payload = front().data() + verdict.skip_bytes;
-  if (memory.lent_too_many()) {
-    frame->payload = memory.Allocate(payload_bytes);
-    std::memcpy(frame->payload.data(), payload, payload_bytes);
-  } else {
-    frame->payload = front().Slice(verdict.skip_bytes, payload_bytes);
-  }
+  frame->payload = front().Slice(verdict.skip_bytes, static_cast<uint32_t>(verdict.payload_bytes));
+  if (memory.lent_too_many()) frame->payload = Copy(frame->payload, memory);
   frame->charged_bytes = charge_bytes;
   frame->is_body_piece = in_body();
   frame->remaining_body_bytes = remaining_body_bytes_ = verdict.body_bytes;

@@ -148,8 +148,9 @@ void PushSender::Recycle(ConnectionSlot& slot, ConnectionRequest* batch) {
   slot.connection.OnPushBatchDone();
   host_.OnParcelResized(slot, batch, 0);
   batch->in_flight_bytes = 0;
-  // Unlike clear, erase keeps the memory.
+  // Unlike clear, erase keeps the memory. The next connection would be charged for a longer list.
   auto& parts = batch->response().parts();
+  if (parts.capacity() > kGatherParts) parts.clear();
   parts.erase(parts.begin(), parts.end());
   batches_.Release(batch);
 }

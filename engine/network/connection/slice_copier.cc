@@ -13,8 +13,8 @@ namespace {
 
 // A small slice and the header before it are one buffer up to this size.
 constexpr uint32_t kJoinMaxBytes = 16 * 1024;
-// The copies of so many slow readers fit the responses' budget. Copies are made after a response
-// was admitted, so more of them would have readers closed.
+// The copies of so many slow readers fit the responses' budget, but for one slice each. Copies are
+// made after a response was admitted, so more of them would have readers closed.
 constexpr int64_t kPlannedReaders = 512;
 
 }  // namespace
@@ -28,7 +28,10 @@ bool SliceCopier::CopyFrom(OutputQueue& output, uint32_t index) {
   uint32_t next = index;
   int64_t room_bytes = options_.response_budget_bytes / kPlannedReaders;
   for (; next < end && room_bytes >= 0; ++next) {
-    room_bytes -= NetworkSend::SizeOf(parts[next]);
+    const Buffer* const buffer = std::get_if<Buffer>(&parts[next]);
+    if (buffer == nullptr || !output.front()->response().IsCached(*buffer)) {
+      room_bytes -= NetworkSend::SizeOf(parts[next]);
+    }
     if (const FileSlice* slice = std::get_if<FileSlice>(&parts[next])) {
       if (slice->size_bytes > options_.file_copy_max_bytes) break;
       // Behind the buffer before it, if none of that has left: one piece is cheaper

@@ -55,7 +55,7 @@ struct SlotStream final : MpscNode, Stream::StepListener {
   ReceiveMark mark;
 
   Buffer unsent;                     // encoded, and so bound to leave next
-  int64_t piece_bytes = 0;           // that `unsent` had at its first send here, and still holds
+  int64_t piece_bytes = 0;           // the size of `unsent` at its first send on this processor
   int64_t counted_unsent_bytes = 0;  // in the response budget
   bool offloaded = false;
 };

@@ -86,8 +86,10 @@ void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
 
 void Dispatcher::AfterTaking(ConnectionSlot& slot) {
   request_memory_.ReturnGrant(slot);
-  RequestMemory::Account memory(request_memory_, slot);
-  slot.receive.MaybeShrinkFront(memory);
+  if (slot.receive.has_unseen()) {
+    RequestMemory::Account memory(request_memory_, slot);
+    slot.receive.MaybeShrinkFront(memory);
+  }
   receiver_.ReportInput(slot, false);
   if (!slot.receive.has_unseen() && slot.next_request == nullptr) {
     slot.connection.OnInputExhausted();

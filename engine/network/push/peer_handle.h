@@ -27,7 +27,7 @@ class PeerHandle {
   explicit PeerHandle(ConnectionLink* link) : link_(link) {}
 
   // Queues the message as it is, without framing. Returns false and drops the message when the
-  // connection is closing or gone.
+  // connection is closing or gone. A small slice of a block of up to 256 KiB may be copied.
   //
   // A message that takes unsent_bytes() beyond the handler's max_unsent_bytes is refused too, and
   // the connection ends with CloseReason::kTooSlow. The peer then reads a prefix of the stream,

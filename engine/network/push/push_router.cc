@@ -16,10 +16,12 @@ namespace {
 // Keeps a backlog far from the wrap-around of a link's sums.
 constexpr int64_t kMaxBacklogBytes = int64_t{1} << 30;
 
-// Received bytes lie on the heap while the slab is full. A larger block is the application's own,
-// which many pushes share.
-bool IsSmallPartOfAReceive(const Buffer& buffer) {
-  return buffer.IsSmallPartOfHeapBlock() && buffer.block()->capacity_bytes <= kSlabMaxBytes;
+// A push counts only its own bytes, so it must not hold received memory. That memory lies on the
+// heap while the slab is full. A larger block, or a cached one, is the application's own.
+bool NeedsCopy(const Buffer& buffer, const NetworkSend& message) {
+  return ScarceBufferOwner::Owns(buffer) ||
+         (buffer.IsSmallPartOfHeapBlock() && buffer.block()->capacity_bytes <= kSlabMaxBytes &&
+          !message.IsCached(buffer));
 }
 
 ConnectionLink::Phase PhaseAfter(Push::Kind kind) {
@@ -111,7 +113,7 @@ Push PushRouter::PushOf(const NetworkSend& message) {
                .parts = message.parts()};
   for (NetworkSend::Part& part : push.parts) {
     Buffer* const buffer = std::get_if<Buffer>(&part);
-    if (buffer != nullptr && (ScarceBufferOwner::Owns(*buffer) || IsSmallPartOfAReceive(*buffer))) {
+    if (buffer != nullptr && NeedsCopy(*buffer, message)) {
       *buffer = Buffer::CopyOf(buffer->view());
     }
   }

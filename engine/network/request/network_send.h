@@ -77,9 +77,9 @@ class NetworkSend {
     // The slices may also have grown through parts().
     return other_bytes + (first_bytes == 0 ? 0 : std::max(first_bytes, first_block_bytes_));
   }
-  // Precondition: `buffer` is one of the parts, and has a block.
+  // Whether one of the parts belongs to the cache of AppendCached.
   bool IsCached(const Buffer& buffer) const {
-    return cache_ != nullptr && buffer.block()->owner == cache_;
+    return cache_ != nullptr && !buffer.empty() && buffer.block()->owner == cache_;
   }
   bool empty() const { return parts_.empty(); }
   absl::InlinedVector<Part, 2>& parts() { return parts_; }

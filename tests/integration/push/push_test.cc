@@ -261,6 +261,18 @@ TEST_P(PushTest, UnreadPushOfASmallSliceHoldsNoHeapBlock) {
   EXPECT_TRUE(absl::EndsWith(peer.client.Read(kStallBytes + 4), "news"));
 }
 
+TEST_P(PushTest, UnreadPushOfACachedSliceSharesItsBlock) {
+  Start();
+  Peer peer = Connect();
+  const Buffer cached = Buffer::CopyOf("news" + std::string(30'000, 'x'));
+  peer.handle.Send(Pattern(kStallBytes, 1));
+  NetworkSend message;
+  message.AppendCached(cached.Slice(0, 4));
+  peer.handle.Send(std::exchange(message, {}));
+  EXPECT_GT(cached.block()->references, 1U);
+  EXPECT_TRUE(absl::EndsWith(peer.client.Read(kStallBytes + 4), "news"));
+}
+
 TEST_P(PushTest, BroadcastsStayInOrderThroughResizes) {
   constexpr int kPeers = 200;  // more than a turn serves
   Start();
