@@ -28,10 +28,8 @@ bool SliceCopier::CopyFrom(OutputQueue& output, uint32_t index) {
   uint32_t next = index;
   int64_t room_bytes = options_.response_budget_bytes / kPlannedReaders;
   for (; next < end && room_bytes >= 0; ++next) {
-    const Buffer* const buffer = std::get_if<Buffer>(&parts[next]);
-    if (buffer == nullptr || !output.front()->response().IsCached(*buffer)) {
-      room_bytes -= NetworkSend::SizeOf(parts[next]);
-    }
+    // A buffer counts too, because it may be copied together with the slice behind it.
+    room_bytes -= NetworkSend::SizeOf(parts[next]);
     if (const FileSlice* slice = std::get_if<FileSlice>(&parts[next])) {
       if (slice->size_bytes > options_.file_copy_max_bytes) break;
       // Behind the buffer before it, if none of that has left: one piece is cheaper

@@ -43,6 +43,7 @@ class NetworkSend {
   }
   // A buffer of the application's cache (SocketServerOptions::cache_bytes), which many answers
   // share and memory_bytes leaves out. All such buffers of an answer have the same BufferOwner.
+  // Every other part with that owner counts as cached too.
   void AppendCached(Buffer buffer) {
     if (!buffer.empty()) cache_ = buffer.block()->owner;
     Append(std::move(buffer));
@@ -77,7 +78,7 @@ class NetworkSend {
     // The slices may also have grown through parts().
     return other_bytes + (first_bytes == 0 ? 0 : std::max(first_bytes, first_block_bytes_));
   }
-  // Whether one of the parts belongs to the cache of AppendCached.
+  // Whether `buffer`, one of the parts, belongs to the cache of AppendCached.
   bool IsCached(const Buffer& buffer) const {
     return cache_ != nullptr && !buffer.empty() && buffer.block()->owner == cache_;
   }
