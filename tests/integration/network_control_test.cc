@@ -212,7 +212,8 @@ TEST(NetworkMetrics, TellThreadsQueuesAndTimesUnderKafkasNames) {
       [&] { return value("kafka_network_socketserver_memorypoolavailable", "") == 200'000'000; }));
   EXPECT_GT(value("gyre_uring_enters_total", "thread=\"processor-0\"").value_or(0), 0);
   EXPECT_GT(value("gyre_uring_accept_arms_total", "thread=\"acceptor-TEST\"").value_or(0), 0);
-  const std::string text = server.metrics().Exposition();
+  // The processor counts a request before it records the request's times.
+  std::string text;
   for (const char* name :
        {"kafka_network_processor_idle_percent{networkprocessor=\"0\"}",
         "kafka_network_socketserver_networkprocessoravgidle_percent",
@@ -229,7 +230,10 @@ TEST(NetworkMetrics, TellThreadsQueuesAndTimesUnderKafkasNames) {
         "kafka_network_requestmetrics_responsesendtimems{request=\"Echo\"",
         "kafka_network_requestmetrics_totaltimems{request=\"Echo\"",
         "gyre_request_duration_seconds_bucket{request=\"Echo\",phase=\"total\",le=\"+Inf\"} 1\n"}) {
-    EXPECT_TRUE(absl::StrContains(text, name)) << name << "\n" << text;
+    const auto is_told = [&] {
+      return absl::StrContains(text = server.metrics().Exposition(), name);
+    };
+    EXPECT_TRUE(AwaitTrue(is_told)) << name << "\n" << text;
   }
   server.server().Stop();
   // What is gone is not told of; what was counted is.

@@ -90,7 +90,9 @@ class RequestTimesTest : public ::testing::Test {
   void ExpectSum(absl::string_view time, absl::string_view api, int64_t ms) {
     const std::string sample = absl::StrCat("\nkafka_network_requestmetrics_", time,
                                             "_sum{request=\"", api, "\"} ", ms, "\n");
-    EXPECT_TRUE(absl::StrContains(server.Exposition(), sample)) << sample << server.Exposition();
+    // The processor counts a request before it records the request's times.
+    EXPECT_TRUE(AwaitTrue([&] { return absl::StrContains(server.Exposition(), sample); }))
+        << sample << server.Exposition();
   }
 
   ManualClock clock;
