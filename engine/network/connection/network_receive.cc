@@ -50,16 +50,10 @@ FrameDecoder::Verdict InspectStateless(const FrameDecoder& decoder, absl::string
   return verdict;
 }
 
-Buffer Copy(const Buffer& bytes, ReceiveMemory& memory) {
-  Buffer copy = memory.Allocate(bytes.size_bytes());
-  std::copy_n(bytes.data(), bytes.size_bytes(), copy.data());
-  return copy;
-}
-
 // Waiting bytes count by their size, but keep their whole block alive. The pools are bounded, and
 // the heap is not.
 void MaybeShrink(ReceivedPieces::Piece& piece, ReceiveMemory& memory) {
-  if (piece.bytes.IsSmallPartOfHeapBlock()) piece = {Copy(piece.bytes, memory), 0};
+  if (piece.bytes.IsSmallPartOfHeapBlock()) piece = {memory.CopyOf(piece.bytes), 0};
 }
 
 }  // namespace
@@ -143,7 +137,7 @@ inline NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verd
   if (!memory.TryCharge(charge_bytes, MemoryUse::kWhole)) return Refused();
   large_ = false;
   frame->payload = front().Slice(verdict.skip_bytes, static_cast<uint32_t>(verdict.payload_bytes));
-  if (memory.lent_too_many()) frame->payload = Copy(frame->payload, memory);
+  if (memory.lent_too_many()) frame->payload = memory.CopyOf(frame->payload);
   frame->charged_bytes = charge_bytes;
   frame->is_body_piece = in_body();
   frame->remaining_body_bytes = remaining_body_bytes_ = verdict.body_bytes;

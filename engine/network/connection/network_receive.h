@@ -48,6 +48,11 @@ class ReceiveMemory {
   virtual void MakeWhole(int64_t bytes) = 0;
   // A buffer of that size, at most kSlabMaxBytes.
   virtual Buffer Allocate(uint32_t size_bytes) = 0;
+  Buffer CopyOf(const Buffer& bytes) {
+    Buffer copy = Allocate(bytes.size_bytes());
+    std::copy_n(bytes.data(), bytes.size_bytes(), copy.data());
+    return copy;
+  }
   // A range of which nothing may be touched yet; empty when all are in use.
   virtual Buffer TryAllocateLarge(uint32_t size_bytes) = 0;
   // Lets the first `size_bytes` of such a range be used. False: no memory for them now.

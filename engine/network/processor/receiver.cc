@@ -134,9 +134,7 @@ void Receiver::OnBytes(ConnectionSlot& slot, Buffer bytes) {
     streams_.OnWire(slot, bytes.view());
   } else if (receive_buffers_.lent_too_many()) {
     metrics_.receive_copied_out.Increment();
-    Buffer copy = memory.Allocate(bytes.size_bytes());
-    std::copy_n(bytes.data(), bytes.size_bytes(), copy.data());
-    slot.receive.Append(std::move(copy), memory);
+    slot.receive.Append(memory.CopyOf(bytes), memory);
   } else {
     slot.receive.Append(std::move(bytes), memory);
   }

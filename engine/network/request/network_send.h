@@ -64,9 +64,9 @@ class NetworkSend {
   int64_t size_bytes() const { return size_bytes_; }
   // False: something that cannot be sent was appended, and is missing.
   bool valid() const { return valid_; }
-  // What of it is memory; the rest are references to files. The first buffer may be cut into
-  // slices around other parts. Any slice keeps that buffer alive, so all count until the last has
-  // left.
+  // The response's bytes in memory, without its references to files. The first buffer may be cut
+  // into slices around other parts. Any slice keeps that buffer alive, so all slices count until
+  // the last has left.
   int64_t memory_bytes() const {
     int64_t first_bytes = 0;
     int64_t other_bytes = 0;
