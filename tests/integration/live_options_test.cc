@@ -222,11 +222,11 @@ TEST(LiveOptions, WhatZeroCopyMayPinChangesUnderLoad) {
   });
 }
 
-TEST(LiveOptions, WhatZeroCopyMayPinComesFromTheAnswersPart) {
+void ExpectPinnedBytesComeFromTheAnswers(bool has_application_part) {
   SocketServerOptions planned;
-  TestServer server("", testing::Echo, [&planned](SocketServerOptions& options) {
+  TestServer server("", testing::Echo, [&](SocketServerOptions& options) {
     options.memory_limit_bytes = 512 << 20;
-    options.has_application_part = true;  // That part cannot change.
+    options.has_application_part = has_application_part;
     planned = options;
   });
   const MemoryPlan plan = *PlanMemory(planned);
@@ -244,6 +244,14 @@ TEST(LiveOptions, WhatZeroCopyMayPinComesFromTheAnswersPart) {
               plan.response_bytes + plan.pinned_bytes * processors);
     if (pinned <= 1 << 20) EXPECT_EQ(now.zero_copy_max_pinned_bytes, pinned);
   }
+}
+
+TEST(LiveOptions, WhatZeroCopyMayPinComesFromTheAnswersPart) {
+  ExpectPinnedBytesComeFromTheAnswers(/*has_application_part=*/false);
+}
+
+TEST(LiveOptions, WhatZeroCopyMayPinLeavesTheApplicationsPartAlone) {
+  ExpectPinnedBytesComeFromTheAnswers(/*has_application_part=*/true);
 }
 
 }  // namespace
