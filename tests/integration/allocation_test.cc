@@ -316,7 +316,9 @@ TEST_P(AllocationTest, WaitingForMemoryAllocatesNothing) {
     handler_.AnswerHeld();
     for (Client& client : clients) ASSERT_EQ(client.ReadFrame().size(), 1u);
   };
-  for (int i = 0; i < 4 && !HasFatalFailure(); ++i) wait(4, 4);
+  // Each processor must have had a waiter. The kernel may choose the processors, and a round may
+  // have only one waiter.
+  for (int i = 0; i < 24 && !HasFatalFailure(); ++i) wait(4, 4);
   ASSERT_TRUE(server_->AwaitConnections(0));
   if (HasFatalFailure()) return;
   AllocationCount allocations;
