@@ -116,6 +116,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/storage/directory:data_directory",
         "//engine/storage/log:partition_log",
+        "//engine/storage/recovery:set_aside",
         "//engine/storage/wal:wal_reader",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/recovery/set_aside.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -69,6 +70,9 @@ class Replayer {
     if (log == nullptr) log = Recognize(entry);
     if (log == nullptr) log = Find({Uuid(), entry.id.partition});
     if (log == nullptr && scope_ == ReplayScope::kSomeLogs) return;
+    if (log != nullptr && !log->is_offline() && !recovered_bytes_.contains(log)) {
+      recovered_bytes_[log] = log->Segments().back()->extent().size_bytes;
+    }
     const absl::StatusOr<EntryFate> fate =
         log == nullptr ? EntryFate::kUnmatched : log->Replay(entry);
     if (!fate.ok()) {
@@ -91,7 +95,7 @@ class Replayer {
     logs.reserve(appended_.size());
     for (const wal::PartitionId& id : appended_) logs.push_back(Find(id));
     std::vector<absl::Status> synced(logs.size());
-    ParallelFor(logs.size(), threads, [&](size_t i) { synced[i] = logs[i]->SyncNow(); });
+    ParallelFor(logs.size(), threads, [&](size_t i) { synced[i] = Complete(*logs[i]); });
     for (const absl::Status& status : synced) status_.Update(status);
     LOG_IF(INFO, !logs.empty()) << "data directory " << directory_.path() << ": replayed "
                                 << appended_bytes_ << " bytes from the write-ahead log into "
@@ -116,6 +120,18 @@ class Replayer {
     return found == logs_.end() ? nullptr : found->second;
   }
 
+  // A power cut may lose a page in the middle of a segment, and the recovery has then copied the
+  // later pages aside. Such a copy would look like a loss, and would outlast the retention.
+  absl::Status Complete(PartitionLog& log) const {
+    GYRE_RETURN_IF_ERROR(log.SyncNow());
+    const LogSegmentRef last = log.Segments().back();
+    const absl::Status removed = RemoveRestoredTails(
+        log.file_system(), *last->file(), recovered_bytes_.at(&log), last->extent().size_bytes);
+    LOG_IF(WARNING, !removed.ok()) << removed.message() << "; the .aside files of "
+                                   << log.topic_partition().ToString() << " stay";
+    return absl::OkStatus();
+  }
+
   // Finds the entry's log among the logs that have lost their partition.metadata, by the checksum
   // of the log's last batch.
   PartitionLog* Recognize(const wal::Entry& entry) {
@@ -133,6 +149,8 @@ class Replayer {
   const ReplayScope scope_;
   std::map<wal::PartitionId, PartitionLog*> logs_;
   std::vector<PartitionLog*> without_id_;
+  std::map<const PartitionLog*, int64_t>
+      recovered_bytes_;  // of the last segments, before the replay
   std::set<wal::PartitionId> appended_;
   int64_t appended_bytes_ = 0;
   std::map<wal::PartitionId, AsideFile> aside_;

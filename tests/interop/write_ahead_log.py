@@ -62,6 +62,22 @@ def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
         check_equal(orders.stored(server), ([orders.values[:3]] * PARTITIONS, {0: 3}), "the work without the file")
 
 
+def a_power_cut_that_loses_a_page_among_others_leaves_no_file_aside(binary, home):
+    with broker(binary, [home / "data"]) as server:
+        orders = Orders(server)
+        await_room(server)
+        orders.work(server, padding=b"." * 5000)
+        server.kill()
+        for path in (home / "data").glob("orders-*/*.log"):
+            with path.open("r+b") as file:
+                file.seek(4096)
+                file.write(bytes(4096))
+        server.start()
+        orders.check_kept(server)
+        check_equal(server.stderr().count("has all its records again"), PARTITIONS, "copies that were removed")
+        check_equal(list((home / "data").rglob("*.aside")), [], "files set aside")
+
+
 def a_power_cut_loses_no_batch_that_the_broker_has_changed(binary, home):
     """A frame's checksum is made from those of its batches, so each change must leave those right."""
     late = wire.record(0, None, b"first") + wire.record(1, None, b"later" * 2000, timestamp_delta=5)
@@ -331,6 +347,7 @@ def a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small(
 ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
+    a_power_cut_that_loses_a_page_among_others_leaves_no_file_aside,
     a_power_cut_loses_no_batch_that_the_broker_has_changed,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
     the_first_writes_try_a_separate_sync_which_precedes_the_answer,

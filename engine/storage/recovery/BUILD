@@ -48,6 +48,7 @@ gyre_cc_library(
         "//engine/record:legacy_message",
         "//engine/storage/segment:log_segment",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/record/legacy_message.h"
 #include "engine/storage/segment/log_segment.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -26,16 +27,34 @@ absl::StatusOr<bool> MightHoldRecords(const File& file, int64_t from, int64_t to
   return false;
 }
 
-// A name that is not taken: the same position may have been cut before.
+// The copies are numbered from 1, because the same position may be cut again.
+std::string PathOfCopy(const std::string& log_path, int64_t position, int number) {
+  return absl::StrCat(log_path, ".", position, number == 1 ? "" : absl::StrCat("-", number),
+                      ".aside");
+}
+
 absl::StatusOr<std::string> FreePath(FileSystem& file_system, const std::string& log_path,
                                      int64_t position) {
-  const std::string stem = absl::StrCat(log_path, ".", position);
-  std::string path = absl::StrCat(stem, ".aside");
-  for (int number = 2;; ++number) {
+  for (int number = 1;; ++number) {
+    std::string path = PathOfCopy(log_path, position, number);
     GYRE_ASSIGN_OR_RETURN(const bool is_taken, file_system.Exists(path));
     if (!is_taken) return path;
-    path = absl::StrCat(stem, "-", number, ".aside");
   }
+}
+
+absl::StatusOr<bool> IsRestored(const File& copy, const File& file, int64_t position, int64_t end) {
+  GYRE_ASSIGN_OR_RETURN(const int64_t copy_bytes, copy.SizeBytes());
+  for (int64_t at = 0; at < copy_bytes; at += kStepBytes) {
+    std::string kept(static_cast<size_t>(std::min(kStepBytes, copy_bytes - at)), '\0');
+    GYRE_RETURN_IF_ERROR(copy.ReadExactly(at, kept.data(), kept.size()));
+    std::string restored(kept.size(), '\0');
+    const int64_t restored_bytes = std::clamp<int64_t>(end - position - at, 0, std::ssize(kept));
+    GYRE_RETURN_IF_ERROR(
+        file.ReadExactly(position + at, restored.data(), static_cast<size_t>(restored_bytes)));
+    const auto adds_nothing = [](char old, char now) { return old == '\0' || old == now; };
+    if (!std::ranges::equal(kept, restored, adds_nothing)) return false;
+  }
+  return true;
 }
 
 absl::Status Copy(const File& from, int64_t position, int64_t end, File& to) {
@@ -74,6 +93,20 @@ absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, in
   GYRE_RETURN_IF_ERROR(file.Truncate(size_bytes));
   GYRE_RETURN_IF_ERROR(file.Sync());
   return path;
+}
+
+absl::Status RemoveRestoredTails(FileSystem& file_system, const File& file, int64_t position,
+                                 int64_t end) {
+  for (int number = 1;; ++number) {
+    const std::string path = PathOfCopy(file.path(), position, number);
+    const absl::StatusOr<FileRef> copy = file_system.Open(path, OpenMode::kRead);
+    if (absl::IsNotFound(copy.status())) return absl::OkStatus();
+    GYRE_RETURN_IF_ERROR(copy.status());
+    GYRE_ASSIGN_OR_RETURN(const bool is_restored, IsRestored(**copy, file, position, end));
+    if (!is_restored) continue;
+    GYRE_RETURN_IF_ERROR(file_system.Remove(path));
+    LOG(INFO) << "removed " << path << ", because the segment has all its records again";
+  }
 }
 
 absl::StatusOr<std::string> SetAsideSegment(FileSystem& file_system, const std::string& directory,

@@ -24,8 +24,13 @@ absl::StatusOr<std::string> CopyAside(FileSystem& file_system, const File& file,
 // "" when they were dropped.
 absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, int64_t size_bytes);
 
-// The same for the whole segment with `base_offset` in `directory`, whose indexes are removed. The
-// caller syncs the directory.
+// Removes the copies of the tails that were cut off `file` at `position`, if the synced bytes up to
+// `end` repeat them. A copy's zeros need no repeating, since they stand for lost pages and padding.
+absl::Status RemoveRestoredTails(FileSystem& file_system, const File& file, int64_t position,
+                                 int64_t end);
+
+// As SetAsideTail, for the whole segment with `base_offset` in `directory`, whose indexes are
+// removed. The caller syncs the directory.
 absl::StatusOr<std::string> SetAsideSegment(FileSystem& file_system, const std::string& directory,
                                             int64_t base_offset);
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/crc32c.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/wal/wal_fixture.h"
@@ -33,6 +34,60 @@ TEST_F(WalReplayTest, AStartRestoresTheSegmentAndSyncsIt) {
   EXPECT_EQ(EntryCount(), 0);
   CutPower();
   EXPECT_EQ(Bytes(kSegmentPath), records);
+}
+
+// The bytes of three equal batches, of which the second has lost its beginning.
+std::string WithHole(std::string records) {
+  return records.replace(records.size() / 3, 30, 30, '\0');
+}
+
+TEST_F(WalReplayTest, TheCopyOfACutTailGoesOnceTheReplayHasRestoredIt) {
+  const std::string records = LoseThreeRecords();
+  Overwrite(kSegmentPath, 0, WithHole(records) + std::string(300 << 10, '\0'));
+  Start();
+  EXPECT_TRUE(Log(0).has_set_aside());
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_TRUE(Aside("/data/t-0").empty());
+}
+
+TEST_F(WalReplayTest, TheCopyOfACutTailStaysIfItGoesBeyondTheReplay) {
+  const std::string records = LoseThreeRecords();
+  const std::string torn = WithHole(records) + std::string(300 << 10, '\0') + "x";
+  Overwrite(kSegmentPath, 0, torn);
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_EQ(Aside("/data/t-0"), std::vector{torn.substr(records.size() / 3)});
+}
+
+TEST_F(WalReplayTest, TheCopyOfACutTailStaysIfItDiffersFromTheReplay) {
+  const std::string records = LoseThreeRecords();
+  std::string torn = WithHole(records);
+  torn[torn.size() - 2] = '?';
+  Overwrite(kSegmentPath, 0, torn);
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_EQ(Aside("/data/t-0"), std::vector{torn.substr(records.size() / 3)});
+}
+
+TEST_F(WalReplayTest, OfTwoCopiesFromOnePositionOnlyTheRestoredOneGoes) {
+  const std::string records = LoseThreeRecords();
+  const std::string earlier = absl::StrCat(kSegmentPath, ".", records.size() / 3, ".aside");
+  ASSERT_TRUE(disk_.Open(earlier, OpenMode::kCreate).ok());
+  Overwrite(earlier, 0, "the records of an earlier cut");
+  Overwrite(kSegmentPath, 0, WithHole(records));
+  Start();
+  EXPECT_EQ(Aside("/data/t-0"), std::vector<std::string>{"the records of an earlier cut"});
+}
+
+TEST_F(WalReplayTest, ACopyThatCannotBeRemovedStopsNeitherItsLogNorTheWal) {
+  const std::string records = LoseThreeRecords();
+  Overwrite(kSegmentPath, 0, WithHole(records));
+  disk_.InjectFault(
+      {.operation = Fault::Operation::kRemove, .permanent = true, .path_contains = ".aside"});
+  Start();
+  EXPECT_EQ(Aside("/data/t-0").size(), 1U);
+  AddDurably(0);
+  EXPECT_EQ(Log(0).synced_offset(), 3);
 }
 
 TEST_F(WalReplayTest, AStartWithoutAWalReplaysTheFileAndRemovesIt) {

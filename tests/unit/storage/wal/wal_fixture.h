@@ -103,11 +103,11 @@ class WalFixture : public ::testing::Test {
     ASSERT_TRUE(file->Sync().ok());
   }
   // The contents of the directory's ".aside" files.
-  std::vector<std::string> Aside() {
+  std::vector<std::string> Aside(const std::string& directory = "/data") {
     std::vector<std::string> contents;
-    const std::vector<std::string> names = *disk_.List("/data");
+    const std::vector<std::string> names = *disk_.List(directory);
     for (const std::string& name : names) {
-      if (absl::EndsWith(name, ".aside")) contents.push_back(Bytes("/data/" + name));
+      if (absl::EndsWith(name, ".aside")) contents.push_back(Bytes(directory + "/" + name));
     }
     return contents;
   }
