@@ -16,9 +16,30 @@
 namespace gyre {
 namespace {
 
+// The end of a log line about `first`, the first entry that does not continue `log`. The operator
+// must be able to tell the ordinary outcome of a power cut from a loss.
+std::string WhyUnmatched(const wal::Entry& first, const PartitionLog* log) {
+  if (log == nullptr) {
+    return absl::StrCat("of partition ", first.id.partition, " of topic id ",
+                        first.id.topic_id.ToString(), ", which no data directory has");
+  }
+  const std::string name = log->topic_partition().ToString();
+  if (first.base_offset <= log->log_end_offset()) {
+    return absl::StrCat("that do not fit ", name,
+                        ", which was changed before this replay, as by another broker; they may "
+                        "have been acknowledged with acks=all");
+  }
+  // The earlier run has bypassed the WAL, and no later record is durable before that run's sync.
+  return absl::StrCat("that follow a gap in ", name, " from offset ", log->log_end_offset(),
+                      "; if a power cut came before the gap's sync, none of them was acknowledged "
+                      "with acks=all; without a power cut, the segment has lost records");
+}
+
 // The batches of one partition that continue no log, in a file that reads like a segment.
 class AsideFile {
  public:
+  explicit AsideFile(std::string why) : why_(std::move(why)) {}
+
   absl::Status Append(DataDirectory& directory, const wal::Entry& entry) {
     if (!file_) {
       // The checksum tells the entries of different crashes apart, and a repeated replay finds the
@@ -35,15 +56,16 @@ class AsideFile {
     return absl::OkStatus();
   }
 
-  absl::Status Finish(absl::string_view why) {
+  absl::Status Finish() {
     if (!file_) return absl::OkStatus();
     GYRE_RETURN_IF_ERROR(file_->Sync());
     LOG(WARNING) << "the write-ahead log has records between offsets " << base_offset_ << " and "
-                 << end_offset_ - 1 << " " << why << "; they are kept in " << file_->path();
+                 << end_offset_ - 1 << " " << why_ << "; they are kept in " << file_->path();
     return absl::OkStatus();
   }
 
  private:
+  const std::string why_;
   FileRef file_;
   int64_t size_bytes_ = 0;
   int64_t base_offset_ = 0;
@@ -86,7 +108,8 @@ class Replayer {
         appended_.insert(entry.id);
         return;
       case EntryFate::kUnmatched:
-        return status_.Update(aside_[entry.id].Append(directory_, entry));
+        if (!aside_.contains(entry.id)) aside_.emplace(entry.id, WhyUnmatched(entry, log));
+        return status_.Update(aside_.at(entry.id).Append(directory_, entry));
     }
   }
 
@@ -100,16 +123,7 @@ class Replayer {
     LOG_IF(INFO, !logs.empty()) << "data directory " << directory_.path() << ": replayed "
                                 << appended_bytes_ << " bytes from the write-ahead log into "
                                 << logs.size() << " logs";
-    for (auto& [id, file] : aside_) {
-      const PartitionLog* const log = Find(id);
-      status_.Update(file.Finish(
-          log == nullptr ? absl::StrCat("of partition ", id.partition, " of topic id ",
-                                        id.topic_id.ToString(), ", which no data directory has")
-                         : absl::StrCat("that do not continue ", log->topic_partition().ToString(),
-                                        ": they were never acknowledged with acks=all, or the log "
-                                        "was changed or lost records "
-                                        "before this replay")));
-    }
+    for (auto& [id, file] : aside_) status_.Update(file.Finish());
     if (!aside_.empty()) status_.Update(directory_.file_system().SyncDirectory(directory_.path()));
     return status_;
   }

@@ -78,6 +78,28 @@ def a_power_cut_that_loses_a_page_among_others_leaves_no_file_aside(binary, home
         check_equal(list((home / "data").rglob("*.aside")), [], "files set aside")
 
 
+def records_behind_a_lost_large_batch_are_told_from_records_that_were_replaced(binary, home):
+    data = home / "data"
+    with broker(binary, [data]) as server:
+        orders = Orders(server)
+        orders.work(server)
+        with until_power_cut(server, [data]), Client(server.port) as client:
+            orders.produce(client, b"." * 200_000)  # The cut takes this batch as if its sync had not ended.
+            orders.produce(client)
+        shutil.copy(data / WAL, home / WAL)
+        server.start()
+        said = server.stderr()
+        check("offsets 4 and 4 that follow a gap in orders-0 from offset 3;" in said and "do not fit" not in said,
+              "the log does not name the gap")
+        del orders.values[3:]
+        orders.work(server)
+        check_equal(server.stop(), 0, "exit code")
+        shutil.copy(home / WAL, data / WAL)
+        server.start()
+        check("offsets 4 and 4 that do not fit orders-0," in server.stderr(), "the log does not name the change")
+        orders.check_kept(server)
+
+
 def a_power_cut_loses_no_batch_that_the_broker_has_changed(binary, home):
     """A frame's checksum is made from those of its batches, so each change must leave those right."""
     late = wire.record(0, None, b"first") + wire.record(1, None, b"later" * 2000, timestamp_delta=5)
@@ -348,6 +370,7 @@ ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
     a_power_cut_that_loses_a_page_among_others_leaves_no_file_aside,
+    records_behind_a_lost_large_batch_are_told_from_records_that_were_replaced,
     a_power_cut_loses_no_batch_that_the_broker_has_changed,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
     the_first_writes_try_a_separate_sync_which_precedes_the_answer,
