@@ -42,10 +42,22 @@ void AnswerIfItFits(RequestPtr request, BufferAllocator& buffers) {
   request.Reply(NetworkSend(*std::move(answer)));
 }
 
-// "answer N": so many bytes; else an echo. "peer" also marks the connection as a peer's.
+constexpr uint32_t kPartCount = 10'000;
+constexpr uint32_t kPartBytes = 100;
+
+void AnswerInParts(RequestPtr request) {
+  const Buffer whole = Buffer::CopyOf(std::string(size_t{kPartCount} * kPartBytes, 'P'));
+  NetworkSend send;
+  for (uint32_t i = 0; i < kPartCount; ++i) send.Append(whole.Slice(i * kPartBytes, kPartBytes));
+  request.Reply(std::move(send));
+}
+
+// "answer N": so many bytes; "parts": AnswerInParts; else an echo. "peer" also marks the connection
+// as a peer's.
 void Answer(RequestPtr request) {
   uint32_t size_bytes = 0;
   const absl::string_view frame = request->frame();
+  if (frame == "parts") return AnswerInParts(std::move(request));
   if (frame == "peer") request->session().marks.Set(SessionMarks::kPeer, true);
   if (absl::StartsWith(frame, "answer ") && absl::SimpleAtoi(frame.substr(7), &size_bytes)) {
     return ReplyFramed(std::move(request), std::string(size_bytes, 'A'));
@@ -106,6 +118,14 @@ class MemoryContractTest : public ::testing::Test {
     EXPECT_TRUE(large.ReadFrame() == payload);
   }
 };
+
+TEST_F(MemoryContractTest, AnAnswersListOfPartsCountsBesideItsBytes) {
+  const auto server = ServeAnswers(/*stall_ms=*/600'000);
+  Client client(server->port(), kSmallWindowBytes);
+  client.SendFrame("parts");
+  ASSERT_TRUE(client.Readable(20'000));
+  EXPECT_GE(server->Metric(kHeld), kPartCount * (kPartBytes + int64_t{sizeof(NetworkSend::Part)}));
+}
 
 TEST_F(MemoryContractTest, ARequestWaitsForAnswerMemoryAndIsThenServed) {
   const auto server = ServeAnswers(/*stall_ms=*/60'000);
