@@ -85,6 +85,10 @@ NetworkMetrics::NetworkMetrics(MetricRegistry* registry, MetricNames names)
                    "Connections reset because the peer did not acknowledge pinned bytes in time.");
   zero_copy_pinned_bytes =
       r.AddGauge("network_zero_copy_pinned_bytes", "Bytes lent to the kernel by zero copy.");
+  zero_copy_held_bytes =
+      r.AddGauge("network_zero_copy_held_bytes",
+                 "Bytes of the buffers that zero-copy sends keep alive. zero_copy_max_pinned_bytes "
+                 "bounds each network thread's share.");
   response_memory_bytes =
       r.AddGauge("network_response_memory_bytes",
                  "Bytes in memory of answers, and of requests received ahead of their turn, where "

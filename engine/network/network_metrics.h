@@ -57,6 +57,7 @@ struct NetworkMetrics {
   Counter zero_copy_copied;      // notifications that said: copied after all
   Counter zero_copy_resets;      // connections reset at their close deadline
   Gauge zero_copy_pinned_bytes;  // lent to the kernel now
+  Gauge zero_copy_held_bytes;    // the whole blocks of those bytes
   Gauge response_memory_bytes;   // answers and what was received ahead, where bounded
   Gauge connections;
 

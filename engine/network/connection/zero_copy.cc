@@ -79,6 +79,7 @@ void ZeroCopySends::Start(ConnectionSlot& slot, const iovec* parts, int count, i
   slot.connection.OnZeroCopyPinned();
   metrics_.zero_copy_sends.Increment();
   metrics_.zero_copy_pinned_bytes.Add(bytes);
+  metrics_.zero_copy_held_bytes.Add(record.held_bytes);
 
   const Token token{OpKind::kSendZeroCopy, index, record.generation};
   if (message != nullptr) {
@@ -149,6 +150,7 @@ void ZeroCopySends::Free(Record& record) {
   slot.connection.OnZeroCopyReleased();
   slot.zero_copy_held_bytes -= static_cast<uint32_t>(record.held_bytes);
   held_bytes_ -= record.held_bytes;
+  metrics_.zero_copy_held_bytes.Add(-record.held_bytes);
   record.buffers.clear();
   free_.push_back(record.index);
 }

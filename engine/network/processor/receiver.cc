@@ -1,7 +1,6 @@
 #include "engine/network/processor/receiver.h"
 
 #include <poll.h>
-#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <utility>

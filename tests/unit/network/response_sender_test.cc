@@ -172,10 +172,12 @@ TEST_F(ResponseSenderTest, ALargeOneGoesFromTheRegisteredSlabWithoutACopy) {
   EXPECT_EQ(LentSlots(), 1);
   EXPECT_EQ(slot_->connection.zero_copy_pending(), 1);
   EXPECT_EQ(registry_.Value("network_zero_copy_pinned_bytes"), 1000);
+  EXPECT_EQ(registry_.Value("network_zero_copy_held_bytes"), 4096);  // its slot
   Notify(send);
   EXPECT_EQ(LentSlots(), 0);
   EXPECT_EQ(slot_->connection.zero_copy_pending(), 0);
   EXPECT_EQ(registry_.Value("network_zero_copy_pinned_bytes"), 0);
+  EXPECT_EQ(registry_.Value("network_zero_copy_held_bytes"), 0);
 }
 
 TEST_F(ResponseSenderTest, AnUnregisteredSlabIsSentWithoutAFixedBuffer) {
