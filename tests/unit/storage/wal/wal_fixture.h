@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "engine/storage/log_manager.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/storage_test_util.h"
@@ -107,7 +108,8 @@ class WalFixture : public ::testing::Test {
     std::vector<std::string> contents;
     const std::vector<std::string> names = *disk_.List(directory);
     for (const std::string& name : names) {
-      if (absl::EndsWith(name, ".aside")) contents.push_back(Bytes(directory + "/" + name));
+      if (absl::EndsWith(name, ".aside"))
+        contents.push_back(Bytes(absl::StrCat(directory, "/", name)));
     }
     return contents;
   }
