@@ -31,8 +31,9 @@ std::string WhyUnmatched(const wal::Entry& first, const PartitionLog* log) {
   }
   // The earlier run has bypassed the WAL, and no later record is durable before that run's sync.
   return absl::StrCat("that follow a gap in ", name, " from offset ", log->log_end_offset(),
-                      "; if a power cut came before the gap's sync, none of them was acknowledged "
-                      "with acks=all; without a power cut, the segment has lost records");
+                      "; if a power cut, a kernel crash or a snapshot left that gap, they were "
+                      "never durable here; otherwise, as after a restore, they may have been "
+                      "acknowledged with acks=all");
 }
 
 // The batches of one partition that continue no log, in a file that reads like a segment.
@@ -47,6 +48,10 @@ class AsideFile {
       const std::string path = absl::StrFormat(
           "%s/wal.%s.%d.%d.%08x.aside", directory.path(), entry.id.topic_id.ToString(),
           entry.id.partition, entry.base_offset, RecordBatchView(entry.batches).crc());
+      // New records may have taken these offsets since that replay, which would give a wrong
+      // reason.
+      GYRE_ASSIGN_OR_RETURN(const bool is_known, directory.file_system().Exists(path));
+      if (is_known) why_ = "that an earlier replay has set aside too, whose message says why";
       GYRE_ASSIGN_OR_RETURN(file_, directory.file_system().Open(path, OpenMode::kCreate));
       base_offset_ = entry.base_offset;
     }
@@ -65,7 +70,7 @@ class AsideFile {
   }
 
  private:
-  const std::string why_;
+  std::string why_;
   FileRef file_;
   int64_t size_bytes_ = 0;
   int64_t base_offset_ = 0;
@@ -163,8 +168,8 @@ class Replayer {
   const ReplayScope scope_;
   std::map<wal::PartitionId, PartitionLog*> logs_;
   std::vector<PartitionLog*> without_id_;
-  std::map<const PartitionLog*, int64_t>
-      recovered_bytes_;  // of the last segments, before the replay
+  // The sizes of the logs' last segments before the replay.
+  std::map<const PartitionLog*, int64_t> recovered_bytes_;
   std::set<wal::PartitionId> appended_;
   int64_t appended_bytes_ = 0;
   std::map<wal::PartitionId, AsideFile> aside_;

@@ -62,24 +62,37 @@ def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
         check_equal(orders.stored(server), ([orders.values[:3]] * PARTITIONS, {0: 3}), "the work without the file")
 
 
-def a_power_cut_that_loses_a_page_among_others_leaves_no_file_aside(binary, home):
+def after_a_lost_page_only_copies_with_bytes_beyond_the_replay_stay(binary, home):
     with broker(binary, [home / "data"]) as server:
         orders = Orders(server)
         await_room(server)
         orders.work(server, padding=b"." * 5000)
         server.kill()
-        for path in (home / "data").glob("orders-*/*.log"):
+        segments = list((home / "data").glob("orders-*/*.log"))
+        for path in segments:
             with path.open("r+b") as file:
                 file.seek(4096)
                 file.write(bytes(4096))
+        size = segments[0].stat().st_size
+        with segments[0].open("ab") as file:
+            file.write(wire.batch([(None, b"not in the write-ahead log")]))
         server.start()
         orders.check_kept(server)
-        check_equal(server.stderr().count("has all its records again"), PARTITIONS, "copies that were removed")
-        check_equal(list((home / "data").rglob("*.aside")), [], "files set aside")
+        said, kept = server.stderr(), Path(f"{segments[0]}.0.aside")
+        check_equal(said.count("has all its records again"), PARTITIONS - 1, "copies that were removed")
+        check_equal(list((home / "data").rglob("*.aside")), [kept], "files set aside")
+        check(f"the first {size} bytes of {kept} again" in said, "the log does not explain the copy that stays")
 
 
-def records_behind_a_lost_large_batch_are_told_from_records_that_were_replaced(binary, home):
+def the_log_says_why_a_replay_sets_records_aside(binary, home):
     data = home / "data"
+
+    def check_start(reason):
+        shutil.copy(home / WAL, data / WAL)
+        known = len(server.stderr())
+        server.start()
+        check(f"offsets 4 and 4 {reason}" in server.stderr()[known:], f"the log does not say: {reason}")
+
     with broker(binary, [data]) as server:
         orders = Orders(server)
         orders.work(server)
@@ -87,16 +100,15 @@ def records_behind_a_lost_large_batch_are_told_from_records_that_were_replaced(b
             orders.produce(client, b"." * 200_000)  # The cut takes this batch as if its sync had not ended.
             orders.produce(client)
         shutil.copy(data / WAL, home / WAL)
-        server.start()
-        said = server.stderr()
-        check("offsets 4 and 4 that follow a gap in orders-0 from offset 3;" in said and "do not fit" not in said,
-              "the log does not name the gap")
+        check_start("that follow a gap in orders-0 from offset 3;")
         del orders.values[3:]
         orders.work(server)
         check_equal(server.stop(), 0, "exit code")
-        shutil.copy(home / WAL, data / WAL)
-        server.start()
-        check("offsets 4 and 4 that do not fit orders-0," in server.stderr(), "the log does not name the change")
+        check_start("that an earlier replay has set aside too")
+        check_equal(server.stop(), 0, "exit code")
+        for path in aside_files(data):
+            path.unlink()
+        check_start("that do not fit orders-0,")
         orders.check_kept(server)
 
 
@@ -369,8 +381,8 @@ def a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small(
 ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
-    a_power_cut_that_loses_a_page_among_others_leaves_no_file_aside,
-    records_behind_a_lost_large_batch_are_told_from_records_that_were_replaced,
+    after_a_lost_page_only_copies_with_bytes_beyond_the_replay_stay,
+    the_log_says_why_a_replay_sets_records_aside,
     a_power_cut_loses_no_batch_that_the_broker_has_changed,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
     the_first_writes_try_a_separate_sync_which_precedes_the_answer,

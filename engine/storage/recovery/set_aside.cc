@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
@@ -42,7 +43,9 @@ absl::StatusOr<std::string> FreePath(FileSystem& file_system, const std::string&
   }
 }
 
-absl::StatusOr<bool> IsRestored(const File& copy, const File& file, int64_t position, int64_t end) {
+// The position in `file` of the first byte of `copy` that is neither zero nor restored, if any.
+absl::StatusOr<std::optional<int64_t>> FindUnrestored(const File& copy, const File& file,
+                                                      int64_t position, int64_t end) {
   GYRE_ASSIGN_OR_RETURN(const int64_t copy_bytes, copy.SizeBytes());
   for (int64_t at = 0; at < copy_bytes; at += kStepBytes) {
     std::string kept(static_cast<size_t>(std::min(kStepBytes, copy_bytes - at)), '\0');
@@ -52,9 +55,10 @@ absl::StatusOr<bool> IsRestored(const File& copy, const File& file, int64_t posi
     GYRE_RETURN_IF_ERROR(
         file.ReadExactly(position + at, restored.data(), static_cast<size_t>(restored_bytes)));
     const auto adds_nothing = [](char old, char now) { return old == '\0' || old == now; };
-    if (!std::ranges::equal(kept, restored, adds_nothing)) return false;
+    const auto first = std::ranges::mismatch(kept, restored, adds_nothing).in1;
+    if (first != kept.end()) return position + at + (first - kept.begin());
   }
-  return true;
+  return std::nullopt;
 }
 
 absl::Status Copy(const File& from, int64_t position, int64_t end, File& to) {
@@ -102,8 +106,15 @@ absl::Status RemoveRestoredTails(FileSystem& file_system, const File& file, int6
     const absl::StatusOr<FileRef> copy = file_system.Open(path, OpenMode::kRead);
     if (absl::IsNotFound(copy.status())) return absl::OkStatus();
     GYRE_RETURN_IF_ERROR(copy.status());
-    GYRE_ASSIGN_OR_RETURN(const bool is_restored, IsRestored(**copy, file, position, end));
-    if (!is_restored) continue;
+    GYRE_ASSIGN_OR_RETURN(const std::optional<int64_t> unrestored,
+                          FindUnrestored(**copy, file, position, end));
+    if (unrestored.has_value()) {
+      LOG_IF(INFO, *unrestored >= end)
+          << "the segment has the first " << end - position << " bytes of " << path
+          << " again; if a power cut, a kernel crash or a snapshot caused that file, its other "
+             "records were never durable here";
+      continue;
+    }
     GYRE_RETURN_IF_ERROR(file_system.Remove(path));
     LOG(INFO) << "removed " << path << ", because the segment has all its records again";
   }
