@@ -51,7 +51,8 @@ class AsideFile {
       // New records may have taken these offsets since that replay, which would give a wrong
       // reason.
       GYRE_ASSIGN_OR_RETURN(const bool is_known, directory.file_system().Exists(path));
-      if (is_known) why_ = "that an earlier replay has set aside too, whose message says why";
+      if (is_known)
+        why_ += "; an earlier replay met them too, and its reason holds, if it logged one";
       GYRE_ASSIGN_OR_RETURN(file_, directory.file_system().Open(path, OpenMode::kCreate));
       base_offset_ = entry.base_offset;
     }

@@ -62,7 +62,7 @@ def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
         check_equal(orders.stored(server), ([orders.values[:3]] * PARTITIONS, {0: 3}), "the work without the file")
 
 
-def after_a_lost_page_only_copies_with_bytes_beyond_the_replay_stay(binary, home):
+def after_a_lost_page_only_copies_with_unrestored_bytes_stay(binary, home):
     with broker(binary, [home / "data"]) as server:
         orders = Orders(server)
         await_room(server)
@@ -76,22 +76,26 @@ def after_a_lost_page_only_copies_with_bytes_beyond_the_replay_stay(binary, home
         size = segments[0].stat().st_size
         with segments[0].open("ab") as file:
             file.write(wire.batch([(None, b"not in the write-ahead log")]))
+        segments[1].write_bytes(segments[1].read_bytes().replace(b"order2", b"other2"))
         server.start()
         orders.check_kept(server)
-        said, kept = server.stderr(), Path(f"{segments[0]}.0.aside")
-        check_equal(said.count("has all its records again"), PARTITIONS - 1, "copies that were removed")
-        check_equal(list((home / "data").rglob("*.aside")), [kept], "files set aside")
-        check(f"the first {size} bytes of {kept} again" in said, "the log does not explain the copy that stays")
+        said, (longer, changed) = server.stderr(), (f"{path}.0.aside" for path in segments[:2])
+        check_equal(said.count("has all its records again"), PARTITIONS - 2, "copies that were removed")
+        check_equal(set(map(str, (home / "data").rglob("*.aside"))), {longer, changed}, "files set aside")
+        check_equal(re.findall(r"has the first (\d+) bytes of (\S+) again", said), [(str(size), longer)],
+                    "copies that the log explains")
 
 
 def the_log_says_why_a_replay_sets_records_aside(binary, home):
     data = home / "data"
 
-    def check_start(reason):
+    def check_start(reason, is_repeated=False):
         shutil.copy(home / WAL, data / WAL)
         known = len(server.stderr())
         server.start()
-        check(f"offsets 4 and 4 {reason}" in server.stderr()[known:], f"the log does not say: {reason}")
+        said = server.stderr()[known:]
+        check(f"offsets 4 and 4 {reason}" in said, f"the log does not say: {reason}")
+        check_equal("an earlier replay met them too" in said, is_repeated, "a pointer to an earlier replay")
 
     with broker(binary, [data]) as server:
         orders = Orders(server)
@@ -104,7 +108,7 @@ def the_log_says_why_a_replay_sets_records_aside(binary, home):
         del orders.values[3:]
         orders.work(server)
         check_equal(server.stop(), 0, "exit code")
-        check_start("that an earlier replay has set aside too")
+        check_start("that do not fit orders-0,", is_repeated=True)
         check_equal(server.stop(), 0, "exit code")
         for path in aside_files(data):
             path.unlink()
@@ -381,7 +385,7 @@ def a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small(
 ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
-    after_a_lost_page_only_copies_with_bytes_beyond_the_replay_stay,
+    after_a_lost_page_only_copies_with_unrestored_bytes_stay,
     the_log_says_why_a_replay_sets_records_aside,
     a_power_cut_loses_no_batch_that_the_broker_has_changed,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
