@@ -9,10 +9,12 @@
 #ifndef GYRE_ENGINE_STORAGE_INDEX_INDEX_FILE_H_
 #define GYRE_ENGINE_STORAGE_INDEX_INDEX_FILE_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
@@ -69,6 +71,11 @@ class IndexFile {
   // entries that satisfy `holds` must be a prefix of all entries.
   template <typename Predicate>
   int64_t FindLast(Predicate holds, Entry* found) const ABSL_LOCKS_EXCLUDED(mutex_);
+  // The same without waiting for the disk, by one read at most. No value unless the entry is in
+  // memory, or cached and near the result of the search before.
+  template <typename Predicate>
+  std::optional<int64_t> TryFindLast(Predicate holds, Entry* found) const
+      ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Cuts a loaded index behind the last entry that satisfies `holds`.
   template <typename Predicate>
@@ -80,6 +87,15 @@ class IndexFile {
   }
 
  private:
+  static constexpr int32_t kNoHint = -1;
+
+  // FindLast among the entries in memory. No value: only the first `written_count` are left.
+  template <typename Predicate>
+  std::optional<int64_t> SearchUnwritten(Predicate holds, Entry* found,
+                                         int64_t* written_count) const ABSL_LOCKS_EXCLUDED(mutex_);
+  // FindLast among the first `count` entries, if a cached block around the hint has the result.
+  template <typename Predicate>
+  std::optional<int64_t> SearchNearHint(int64_t count, Predicate holds, Entry* found) const;
   // FindLast among `count` entries in memory.
   template <typename Predicate>
   int64_t SearchIn(const char* entries, int64_t count, Predicate holds, Entry* found) const {
@@ -105,6 +121,9 @@ class IndexFile {
   FileRef file_;
   // After a failed write no entries are added; lookups use the earlier entries.
   bool broken_ = false;
+  // The index that the last search in the file found. A consumer that lags needs one close by
+  // next. Relaxed: any value leads to the right result.
+  mutable std::atomic<int32_t> hint_{kNoHint};
   // Changed under mutex_. Relaxed: each append to the log asks for the count alone.
   std::atomic<int64_t> entry_count_{0};
   mutable Mutex mutex_;
@@ -114,18 +133,50 @@ class IndexFile {
 };
 
 template <typename Predicate>
+std::optional<int64_t> IndexFile::SearchUnwritten(Predicate holds, Entry* found,
+                                                  int64_t* written_count) const {
+  MutexLock lock(mutex_);
+  if (entry_count() > 0 && holds(last_.bytes)) {
+    *found = last_;
+    return entry_count() - 1;
+  }
+  *written_count = written_count_;
+  const int64_t index = SearchIn(waiting_.data(), entry_count() - written_count_, holds, found);
+  if (index < 0 && written_count_ > 0) return std::nullopt;
+  return written_count_ + index;
+}
+
+template <typename Predicate>
+std::optional<int64_t> IndexFile::SearchNearHint(int64_t count, Predicate holds,
+                                                 Entry* found) const {
+  // A read that ended at an entry goes on from the entry before.
+  constexpr int64_t kEntriesBefore = 16;
+  const int64_t hint = hint_.load(std::memory_order_relaxed);
+  if (hint == kNoHint) return std::nullopt;
+  const int64_t low = std::max<int64_t>(std::min(hint - kEntriesBefore, count - kBlockEntries), 0);
+  const int64_t high = std::min(low + kBlockEntries, count);
+  char block[kBlockEntries * kMaxEntryBytes];
+  const auto size_bytes = static_cast<size_t>(PositionOf(high - low));
+  if (file_->ReadResident(PositionOf(low), block, size_bytes).bytes() != PositionOf(high - low))
+    return std::nullopt;
+  const int64_t index = low + SearchIn(block, high - low, holds, found);
+  if ((index < low && low > 0) || (index == high - 1 && high < count)) return std::nullopt;
+  hint_.store(static_cast<int32_t>(std::max<int64_t>(index, 0)), std::memory_order_relaxed);
+  return index;
+}
+
+template <typename Predicate>
+std::optional<int64_t> IndexFile::TryFindLast(Predicate holds, Entry* found) const {
+  int64_t count = 0;
+  const std::optional<int64_t> index = SearchUnwritten(holds, found, &count);
+  return index.has_value() ? index : SearchNearHint(count, holds, found);
+}
+
+template <typename Predicate>
 int64_t IndexFile::FindLast(Predicate holds, Entry* found) const {
   int64_t high = 0;
-  {
-    MutexLock lock(mutex_);
-    if (entry_count() > 0 && holds(last_.bytes)) {
-      *found = last_;
-      return entry_count() - 1;
-    }
-    high = written_count_;
-    const int64_t index = SearchIn(waiting_.data(), entry_count() - high, holds, found);
-    if (index >= 0) return high + index;
-  }
+  if (const std::optional<int64_t> index = SearchUnwritten(holds, found, &high)) return *index;
+  if (const std::optional<int64_t> index = SearchNearHint(high, holds, found)) return *index;
   // Narrows the range to one block. Most readers are near the end, so the search begins there.
   char block[kBlockEntries * kMaxEntryBytes];
   int64_t low = 0;
@@ -133,8 +184,9 @@ int64_t IndexFile::FindLast(Predicate holds, Entry* found) const {
     if (!Read(at, 1, block).ok()) return -1;
     (holds(block) ? low : high) = at;
   }
-  if (high == 0 || !Read(low, high - low, block).ok()) return -1;
+  if (!Read(low, high - low, block).ok()) return -1;
   const int64_t index = SearchIn(block, high - low, holds, found);
+  hint_.store(static_cast<int32_t>(low + std::max<int64_t>(index, 0)), std::memory_order_relaxed);
   return index < 0 ? -1 : low + index;
 }
 

@@ -17,6 +17,10 @@ bool InOrder(const char* previous, const char* next) {
   return RelativeOffset(previous) < RelativeOffset(next) && Position(previous) < Position(next);
 }
 
+auto AtOrBelow(int64_t position) {
+  return [position](const char* entry) { return Position(entry) <= position; };
+}
+
 }  // namespace
 
 OffsetPosition OffsetIndex::Decode(const char* entry) const {
@@ -72,9 +76,15 @@ OffsetPosition OffsetIndex::Lookup(int64_t offset) const {
 
 OffsetPosition OffsetIndex::LookupPosition(int64_t position) const {
   IndexFile::Entry entry;
-  const int64_t index =
-      file_.FindLast([position](const char* at) { return Position(at) <= position; }, &entry);
+  const int64_t index = file_.FindLast(AtOrBelow(position), &entry);
   return index < 0 ? OffsetPosition{base_offset_, 0} : Decode(entry.bytes);
+}
+
+std::optional<OffsetPosition> OffsetIndex::TryLookupPosition(int64_t position) const {
+  IndexFile::Entry entry;
+  const std::optional<int64_t> index = file_.TryFindLast(AtOrBelow(position), &entry);
+  if (!index.has_value()) return std::nullopt;
+  return *index < 0 ? OffsetPosition{base_offset_, 0} : Decode(entry.bytes);
 }
 
 OffsetPosition OffsetIndex::Last() const {

@@ -7,6 +7,7 @@
 #define GYRE_ENGINE_STORAGE_INDEX_OFFSET_INDEX_H_
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -47,6 +48,8 @@ class OffsetIndex {
   OffsetPosition Lookup(int64_t offset) const;
   // The last entry whose position is at or below `position`.
   OffsetPosition LookupPosition(int64_t position) const;
+  // The same, if IndexFile::TryFindLast has a result.
+  std::optional<OffsetPosition> TryLookupPosition(int64_t position) const;
   OffsetPosition Last() const;
 
   absl::Status Flush() { return file_.Flush(); }

@@ -1,3 +1,4 @@
+#include <optional>
 #include <string>
 
 #include "engine/base/random.h"
@@ -49,10 +50,44 @@ TEST_F(IndexTest, LookupsAgreeWithALinearSearch) {
         if (entry.offset <= offset) by_offset = entry;
         if (entry.position <= position) by_position = entry;
       }
+      disk_.SetResident(!random.OneIn(4));
+      EXPECT_EQ(index.TryLookupPosition(position).value_or(by_position), by_position) << count;
       EXPECT_EQ(index.Lookup(offset), by_offset) << count;
       EXPECT_EQ(index.LookupPosition(position), by_position) << count;
     }
   }
+}
+
+TEST_F(IndexTest, ALookupNearTheOneBeforeTakesOneRead) {
+  constexpr int kCount = 20'000;
+  OffsetIndex index(0);
+  ASSERT_TRUE(index.Reset(Open()).ok());
+  for (int i = 1; i <= kCount; ++i) index.Append(i, i);
+  EXPECT_EQ(index.TryLookupPosition(1), std::nullopt);
+  ASSERT_EQ(index.Lookup(1).offset, 1);
+  Random random(1);
+  for (int64_t at = 20; at < kCount; at += random.OneIn(5) ? -2 : random.Between(0, 400)) {
+    disk_.InjectFault({.operation = Fault::Operation::kRead, .nth = 2, .permanent = true});
+    ASSERT_EQ(random.OneIn(2) ? index.TryLookupPosition(at) : index.Lookup(at),
+              (OffsetPosition{at, at}));
+    disk_.ClearFaults();
+  }
+}
+
+TEST_F(IndexTest, ALookupThatMustNotWaitNeedsACachedBlockNearTheOneBefore) {
+  OffsetIndex index(0);
+  ASSERT_TRUE(index.Reset(Open()).ok());
+  for (int i = 1; i <= 2000; ++i) index.Append(i, i);
+  ASSERT_EQ(index.Lookup(700).offset, 700);
+  for (const int64_t position : {0, 100, 1400})
+    EXPECT_EQ(index.TryLookupPosition(position), std::nullopt) << position;
+  disk_.SetResident(false);
+  EXPECT_EQ(index.TryLookupPosition(701), std::nullopt);
+  EXPECT_EQ(index.TryLookupPosition(1900), (OffsetPosition{1900, 1900})) << "is not written yet";
+  disk_.SetResident(true);
+  ASSERT_TRUE(index.Flush().ok());
+  ASSERT_TRUE(index.KeepUpTo(300).ok());
+  EXPECT_EQ(index.TryLookupPosition(0), (OffsetPosition{0, 0}));
 }
 
 TEST_F(IndexTest, TheFileHoldsExactlyTheEntriesAfterAFlush) {
