@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   constexpr size_t kFixedHeaderBytes = 8;
   gyre::Session at_tail;
   at_tail.marks.Set(gyre::SessionMarks::kExpectsBriefRequest, true);
-  CHECK(!gyre::IsTailFetch(frame, at_tail) || size >= kFixedHeaderBytes);
+  CHECK(!gyre::IsBriefFetch(frame, at_tail) || size >= kFixedHeaderBytes);
   CHECK(!gyre::EndsWaitOfFetch(frame) || size >= sizeof(int16_t));
   const bool is_admitted =
       gyre::InlineProduces().Admits(frame, /*now_ns=*/0, [](const auto&) { return true; });

@@ -12,6 +12,7 @@ import kafka_wire as wire
 from harness import Gyred, Skip, check, check_equal
 from held_calls import watching
 from messages import Client
+from small_produces import handler_schedules
 from volumes import Overlay
 
 BATCH = wire.batch([(None, random.Random(1).randbytes(10_000))])  # A file system may compress zeros.
@@ -91,6 +92,34 @@ def hot_and_cold_pages_are_told_apart_on_an_overlay(binary, scratch):
         check_fetches(volume.enter(binary), volume.path / "data", home / "upper/data")
 
 
+def a_network_thread_serves_a_lagging_consumer_only_from_the_cache(binary, scratch):
+    def third_fetch(is_cold):
+        """Returns whether a handler woke for that fetch, and the threads that made reads which may wait."""
+        segment.read_bytes()
+        offsets = fetched_offsets(client, 0)
+        offsets += fetched_offsets(client, len(offsets))
+        if is_cold:
+            evict(segment)
+        schedules, first = handler_schedules(server), len(reads.callers)
+        offsets += fetched_offsets(client, len(offsets))
+        check_equal(offsets, list(range(len(offsets))), "the offsets")
+        return handler_schedules(server) > schedules, reads.callers[first:]
+
+    directory = Path(scratch, "lagging-fetch")
+    server = Gyred(binary, str(directory))
+    with watching(server, "pread64") as reads, Client(server.port) as client:
+        calls.create_topic(client, "t")
+        for _ in range(BATCH_COUNT):
+            check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
+        segment, = directory.glob("t-0/*.log")
+        # Periodic work wakes handlers too, and the kernel may keep or drop a page against the test's wish.
+        calls.wait_until(lambda: not third_fetch(is_cold=False)[0], "a fetch without a handler", seconds=30)
+        if not can_be_cold(segment):
+            raise Skip("the file system reads from no disk")
+        calls.wait_until(lambda: {name[:7] for name in third_fetch(is_cold=True)[1]} == {"handler"},
+                         "a cold fetch that only handlers read for", seconds=30)
+
+
 def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
     directory, count = Path(scratch, "cold-partitions"), 16
     with Gyred(binary, str(directory)) as server, Client(server.port) as client:
@@ -150,4 +179,5 @@ def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
 
 
 ALL = [a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead,
-       hot_and_cold_pages_are_told_apart_on_an_overlay, a_cold_fetch_of_many_partitions_serves_some_at_a_time]
+       hot_and_cold_pages_are_told_apart_on_an_overlay, a_cold_fetch_of_many_partitions_serves_some_at_a_time,
+       a_network_thread_serves_a_lagging_consumer_only_from_the_cache]

@@ -113,7 +113,8 @@ std::vector<Setting> ThreadFlags() {
           .OneOf({"pool", "inline"})
           .Text("With pool, all requests run on handler threads. With inline, the network thread "
                 "serves requests that never block, appends small batches and offset commits to "
-                "idle partitions, and answers consumers that follow the end of their partitions."),
+                "idle partitions, and answers consumers that follow the end of their partitions "
+                "or lag in cached records of up to two partitions."),
       IntSetting("queued_max_requests", network.queued_max_requests)
           .Between(1, kMaxQueuedRequests)
           .Text("The most requests that wait for a handler in each lane. A connection that finds "

@@ -126,7 +126,7 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   if (AwaitsLogin(request.session())) return false;
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
-  if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), request.session());
+  if (api->key == ApiKey::kFetch) return IsBriefFetch(request.frame(), request.session());
   // The time of arrival saves a read of the clock, and only makes a pause end a little later.
   const auto commits_inline = [&] {
     return services_->groups->CommitsInline(request.received_ns());

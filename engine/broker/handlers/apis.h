@@ -34,7 +34,7 @@ class ApiRequestHandler : public RequestHandler {
   // Forbids blocking (concurrent/blocking.h) while it serves the request.
   void StartInline(RequestPtr request) override;
   // The next four answer from the API's row (served_apis.h). A frame of no served API runs inline,
-  // because Start only closes its connection. InlineProduces decides for a Produce, IsTailFetch
+  // because Start only closes its connection. InlineProduces decides for a Produce, IsBriefFetch
   // for a Fetch, and the GroupCoordinator for a small OffsetCommit.
   bool RunsInline(const Request& request) const override;
   int LaneOf(const Request& request) const override;

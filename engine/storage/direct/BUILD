@@ -101,6 +101,7 @@ gyre_cc_library(
         ":recent_runs",
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",
+        "//engine/concurrent:blocking",
         "//engine/concurrent:mutex",
         "//engine/fs:file",
         "//engine/fs:file_slice",

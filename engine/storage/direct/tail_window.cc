@@ -15,6 +15,14 @@ int64_t ShareOfSmallRuns(int64_t capacity_bytes, int32_t block_bytes) {
   return capacity_bytes / 16 / block_bytes * block_bytes;
 }
 
+absl::Status ReadFile(const File& file, int64_t position, char* to, int64_t size_bytes,
+                      Blocking blocking) {
+  const auto size = static_cast<size_t>(size_bytes);
+  if (blocking == Blocking::kAllowed) return file.ReadExactly(position, to, size);
+  if (file.ReadResident(position, to, size).bytes() == size_bytes) return absl::OkStatus();
+  return absl::UnavailableError("");  // A message would take an allocation.
+}
+
 }  // namespace
 
 TailWindow::TailWindow(int64_t capacity_bytes, int32_t block_bytes)
@@ -75,13 +83,13 @@ bool RecentBytes::Contains(int64_t position) const {
   return window_ != nullptr && !window_->Find(file_id_, position, position + 1).kept.empty();
 }
 
-absl::Status RecentBytes::Read(const File& file, int64_t position, char* to,
-                               int64_t size_bytes) const {
-  if (window_ == nullptr) return file.ReadExactly(position, to, static_cast<size_t>(size_bytes));
+absl::Status RecentBytes::Read(const File& file, int64_t position, char* to, int64_t size_bytes,
+                               Blocking blocking) const {
+  if (window_ == nullptr) return ReadFile(file, position, to, size_bytes, blocking);
   for (const int64_t end = position + size_bytes; position < end;) {
     const TailWindow::Stretch stretch = window_->Find(file_id_, position, end);
     if (stretch.kept.empty()) {
-      GYRE_RETURN_IF_ERROR(file.ReadExactly(position, to, static_cast<size_t>(stretch.size_bytes)));
+      GYRE_RETURN_IF_ERROR(ReadFile(file, position, to, stretch.size_bytes, blocking));
     } else {
       std::memcpy(to, stretch.kept.data(), stretch.kept.size_bytes());
     }

@@ -19,6 +19,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/base/ref_ptr.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file.h"
 #include "engine/fs/file_slice.h"
@@ -85,8 +86,10 @@ class RecentBytes {
   RecentBytes(TailWindow& window, uint64_t file_id) : window_(&window), file_id_(file_id) {}
 
   bool Contains(int64_t position) const;
-  // As File::ReadExactly, but `file` is asked only for the bytes that the window lacks.
-  absl::Status Read(const File& file, int64_t position, char* to, int64_t size_bytes) const;
+  // As File::ReadExactly, but `file` is asked only for the bytes that the window lacks. Where
+  // `blocking` forbids a wait for the disk, bytes outside the page cache are UNAVAILABLE.
+  absl::Status Read(const File& file, int64_t position, char* to, int64_t size_bytes,
+                    Blocking blocking = Blocking::kAllowed) const;
   // The bytes of `slice`, if the window has all of them as small runs; else an empty buffer.
   Buffer FindSmallRuns(const FileSlice& slice) const;
   // Hands out `slice` in order and without a copy: as blocks, and as the slices between them.

@@ -144,6 +144,23 @@ Range FindRecentRange(const LogSegments& segments, int64_t offset, int64_t bound
   return {std::move(active), extent, *position, {bound_offset, *end_position}};
 }
 
+// Serves a reader that lags, and goes on where an earlier read ended, from memory alone.
+Range FindNextRange(const LogSegments& segments, int64_t offset, int64_t bound_offset,
+                    int64_t max_bytes) {
+  LogSegmentRef next;
+  LogSegmentRef segment = segments.SegmentFor(offset, &next);
+  if (!segment) return {};
+  const LogSegment::Extent extent = segment->extent();
+  const std::optional<int64_t> position = segment->FindRemembered(offset);
+  if (!position.has_value() || max_bytes <= 0 || extent.size_bytes - *position <= max_bytes) {
+    return {};
+  }
+  const std::optional<OffsetPosition> end =
+      segment->TryEndOfBatchesBefore(*position, *position + max_bytes, extent.size_bytes);
+  if (!end.has_value() || end->offset > bound_offset) return {};
+  return {std::move(segment), extent, *position, *end};
+}
+
 // The arguments are those of PartitionLog::TryRead.
 absl::StatusOr<Range> FindRange(const LogSegments& segments, int64_t offset, int64_t bound_offset,
                                 int64_t max_bytes, bool min_one_batch, ReadEnd read_end) {
@@ -247,8 +264,10 @@ std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_byte
   };
   const bool may_block = MayBlock();
   absl::StatusOr<Range> found = FindRecentRange(segments_, offset, bound_offset, max_bytes);
-  if (!found->segment && !may_block) return std::nullopt;
+  if (!found->segment) found = FindNextRange(segments_, offset, bound_offset, max_bytes);
   if (!found->segment) {
+    if (!may_block) return std::nullopt;
+    result.had_to_search = true;
     found = FindRange(segments_, offset, bound_offset, max_bytes, min_one_batch, read_end);
   }
   if (!found.ok()) return failed(found.status());

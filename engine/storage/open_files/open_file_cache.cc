@@ -74,6 +74,11 @@ class OpenFileCache::CachedFile final : public File {
     return file && file->IsResident(position, size_bytes);
   }
 
+  size_t ResidentBytes(int64_t position, size_t min_bytes, size_t max_bytes) const override {
+    const FileRef file = entry_->Use();
+    return file ? file->ResidentBytes(position, min_bytes, max_bytes) : 0;
+  }
+
   IoResult WriteVAt(int64_t position, const iovec* parts, int part_count) override {
     return Write(parts, part_count,
                  [&](File& file) { return file.WriteVAt(position, parts, part_count); });

@@ -17,6 +17,7 @@ gyre_cc_library(
         "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",
+        "//engine/concurrent:blocking",
         "//engine/concurrent:mutex",
         "//engine/fs:file",
         "//engine/fs:file_system",
@@ -35,6 +36,7 @@ gyre_cc_library(
     srcs = ["batch_cursor.cc"],
     hdrs = ["batch_cursor.h"],
     deps = [
+        "//engine/concurrent:blocking",
         "//engine/fs:file",
         "//engine/record:legacy_message",
         "//engine/record:record_batch",

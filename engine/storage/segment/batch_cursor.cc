@@ -9,7 +9,7 @@ namespace gyre {
 
 bool BatchCursor::Fill() {
   const int64_t wanted = std::min<int64_t>(sizeof buffer_, end_ - next_position_);
-  status_ = recent_.Read(file_, next_position_, buffer_, wanted);
+  status_ = recent_.Read(file_, next_position_, buffer_, wanted, blocking_);
   buffer_position_ = next_position_;
   buffer_bytes_ = status_.ok() ? wanted : 0;
   return status_.ok();

@@ -11,6 +11,7 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/fs/file.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/direct/tail_window.h"
@@ -19,9 +20,11 @@ namespace gyre {
 
 class BatchCursor {
  public:
-  // Walks [position, end) of `file`. A batch must start at `position`.
-  BatchCursor(const File& file, int64_t position, int64_t end, RecentBytes recent = {})
-      : file_(file), recent_(recent), next_position_(position), end_(end) {}
+  // Walks [position, end) of `file`. A batch must start at `position`. See RecentBytes::Read for
+  // `blocking`.
+  BatchCursor(const File& file, int64_t position, int64_t end, RecentBytes recent = {},
+              Blocking blocking = Blocking::kAllowed)
+      : file_(file), recent_(recent), blocking_(blocking), next_position_(position), end_(end) {}
   BatchCursor(const BatchCursor&) = delete;
   BatchCursor& operator=(const BatchCursor&) = delete;
 
@@ -43,6 +46,7 @@ class BatchCursor {
 
   const File& file_;
   const RecentBytes recent_;
+  const Blocking blocking_;
   int64_t position_ = 0;
   int64_t next_position_;
   const int64_t end_;

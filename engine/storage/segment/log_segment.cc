@@ -13,6 +13,7 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/storage/segment/batch_cursor.h"
 #include "glog/logging.h"
 
@@ -24,6 +25,8 @@ constexpr absl::string_view kLogSuffix = ".log";
 constexpr absl::string_view kIndexSuffix = ".index";
 constexpr absl::string_view kTimeIndexSuffix = ".timeindex";
 constexpr absl::string_view kTransactionIndexSuffix = ".txnindex";
+// Walking this far takes fewer reads than a search of the index.
+constexpr int64_t kWalkBytes = 16 << 10;
 
 std::string PathOf(const std::string& directory, int64_t base_offset, absl::string_view suffix) {
   return absl::StrCat(directory, "/", LogSegment::FileName(base_offset, suffix));
@@ -33,6 +36,20 @@ LogSegment::Batch BatchAt(const BatchCursor& cursor) {
   const RecordBatchView header = cursor.header();
   return {cursor.position(), cursor.end_position(), header.base_offset(), header.last_offset(),
           header.max_timestamp()};
+}
+
+// The place after the last batch that ends at or before `limit`. The cursor has not stepped yet.
+absl::StatusOr<OffsetPosition> WalkToLimit(BatchCursor& cursor, int64_t limit) {
+  std::optional<OffsetPosition> end;
+  while (cursor.Next()) {
+    const RecordBatchView header = cursor.header();
+    // The batch before the cursor's first ends where that one starts, and need not be read.
+    if (cursor.end_position() > limit)
+      return end.value_or(OffsetPosition{header.base_offset(), cursor.position()});
+    end = {header.last_offset() + 1, cursor.end_position()};
+  }
+  GYRE_RETURN_IF_ERROR(cursor.status());
+  return end.value_or(OffsetPosition());
 }
 
 }  // namespace
@@ -343,54 +360,50 @@ absl::StatusOr<LogSegment::Batch> LogSegment::FindBatchFrom(int64_t start, int64
 absl::StatusOr<int64_t> LogSegment::EndOfBatchesBefore(int64_t from, int64_t limit,
                                                        int64_t end_position,
                                                        int64_t* next_offset) const {
-  // Walking this far takes fewer reads than a search of the index.
-  constexpr int64_t kWalkBytes = 16 << 10;
+  const auto walk_from = [&](int64_t start) {
+    BatchCursor cursor(*file_, start, end_position, recent_bytes());
+    return WalkToLimit(cursor, limit);
+  };
   const int64_t start = limit - from <= kWalkBytes
                             ? from
                             : std::max(from, offset_index_.LookupPosition(limit).position);
-  int64_t found_next = *next_offset;
-  absl::StatusOr<int64_t> end = EndOfBatchesFrom(start, from, limit, end_position, &found_next);
-  if (!end.ok() && start > from) {
-    // The index is damaged; the log need not be.
-    return EndOfBatchesFrom(from, from, limit, end_position, next_offset);
+  absl::StatusOr<OffsetPosition> end = walk_from(start);
+  if (!end.ok() && start > from)
+    end = walk_from(from);  // The index is damaged; the log need not be.
+  GYRE_RETURN_IF_ERROR(end.status());
+  if (end->position <= from) return from;
+  *next_offset = end->offset;
+  return end->position;
+}
+
+std::optional<OffsetPosition> LogSegment::TryEndOfBatchesBefore(int64_t from, int64_t limit,
+                                                                int64_t end_position) const {
+  // Only a sparse index or a very large batch leaves a longer walk.
+  constexpr int64_t kMaxWalkBytes = 1 << 20;
+  if (IsLongAndCold(from, limit)) return std::nullopt;
+  int64_t start = from;
+  if (limit - from > kWalkBytes) {
+    const std::optional<OffsetPosition> entry = offset_index_.TryLookupPosition(limit);
+    if (!entry.has_value()) return std::nullopt;
+    start = std::max(from, entry->position);
   }
-  *next_offset = found_next;
-  return end;
+  if (limit - start > kMaxWalkBytes) return std::nullopt;
+  BatchCursor cursor(*file_, start, end_position, recent_bytes(), Blocking::kForbidden);
+  const OffsetPosition end = WalkToLimit(cursor, limit).value_or(OffsetPosition());
+  return end.position > from ? std::optional(end) : std::nullopt;
+}
+
+bool LogSegment::IsLongAndCold(int64_t position, int64_t limit) const {
+  // The end of a shorter read lies within the kernel's default read-ahead.
+  constexpr int64_t kMinBytes = 128 << 10;
+  return limit - position >= kMinBytes && !recent_bytes().Contains(limit) &&
+         file_->ResidentBytes(limit, 1, 1) == 0;
 }
 
 std::optional<int64_t> LogSegment::FindEndOfColdRead(int64_t position, int64_t limit) const {
-  // The end of a shorter read lies within the kernel's default read-ahead.
-  constexpr int64_t kMinBytes = 128 << 10;
-  if (limit - position < kMinBytes || recent_bytes().Contains(limit) ||
-      file_->IsResident(limit, 1)) {
-    return std::nullopt;
-  }
+  if (!IsLongAndCold(position, limit)) return std::nullopt;
   const int64_t end = offset_index_.LookupPosition(limit).position;
   if (end < std::midpoint(position, limit) || end > limit) return std::nullopt;
-  return end;
-}
-
-absl::StatusOr<int64_t> LogSegment::EndOfBatchesFrom(int64_t start, int64_t from, int64_t limit,
-                                                     int64_t end_position,
-                                                     int64_t* next_offset) const {
-  // A batch starts at `start`, so the batch before ends there and need not be read.
-  int64_t end = from;
-  BatchCursor cursor(*file_, start, end_position, recent_bytes());
-  bool has_stepped = false;
-  while (cursor.Next()) {
-    if (cursor.end_position() > limit) {
-      if (!has_stepped) {
-        // Nothing after the index entry fits: all batches before it do.
-        end = cursor.position();
-        if (end > from) *next_offset = cursor.header().base_offset();
-      }
-      return end;
-    }
-    has_stepped = true;
-    end = cursor.end_position();
-    *next_offset = cursor.header().last_offset() + 1;
-  }
-  GYRE_RETURN_IF_ERROR(cursor.status());
   return end;
 }
 

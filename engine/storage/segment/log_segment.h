@@ -164,6 +164,10 @@ class LogSegment : public RefCounted {
   // `from` and leaves `next_offset` alone.
   absl::StatusOr<int64_t> EndOfBatchesBefore(int64_t from, int64_t limit, int64_t end_position,
                                              int64_t* next_offset) const;
+  // EndOfBatchesBefore from memory alone, on any thread. No value if no batch fits, or if
+  // the search would be long or would need the disk.
+  std::optional<OffsetPosition> TryEndOfBatchesBefore(int64_t from, int64_t limit,
+                                                      int64_t end_position) const;
   // An end for a long read from `position` up to `limit`, by the index alone. No value if the bytes
   // at `limit` are in memory, or if the index has no entry in the second half of the range.
   std::optional<int64_t> FindEndOfColdRead(int64_t position, int64_t limit) const;
@@ -185,9 +189,9 @@ class LogSegment : public RefCounted {
   absl::StatusOr<Batch> FindBatchFrom(int64_t start, int64_t offset, int64_t end_position,
                                       bool* misled) const;
 
-  // EndOfBatchesBefore, beginning with the batch at `start`, which is not below `from`.
-  absl::StatusOr<int64_t> EndOfBatchesFrom(int64_t start, int64_t from, int64_t limit,
-                                           int64_t end_position, int64_t* next_offset) const;
+  // Whether a read from `position` up to `limit` is long, and ends outside the memory. Reading a
+  // header there would interrupt the kernel's read-ahead.
+  bool IsLongAndCold(int64_t position, int64_t limit) const;
 
   const int64_t base_offset_;
   const FileRef file_;

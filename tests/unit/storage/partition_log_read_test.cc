@@ -1,5 +1,7 @@
 // Reads by offset and by timestamp.
 #include <cstdint>
+#include <numeric>
+#include <optional>
 #include <vector>
 
 #include "engine/base/random.h"
@@ -86,6 +88,76 @@ TEST(PartitionLogTest, ADamagedIndexDoesNotCutTheFirstBatchOfAColdRead) {
   f.disk.SetResident(false);
   ASSERT_EQ(f.log->Segments().front()->FindEndOfColdRead(0, 200'000), 140'000);
   EXPECT_EQ(ReadByIndex(f, 0, 200'000).slice.size_bytes, std::ssize(batch));
+}
+
+std::optional<ReadResult> ReadOnProcessor(LogFixture& f, int64_t offset, int64_t max_bytes,
+                                          int64_t bound = INT64_MAX) {
+  const BlockingScope scope(Blocking::kForbidden);
+  return f.log->TryRead(offset, max_bytes, bound, /*min_one_batch=*/true);
+}
+
+TEST(PartitionLogTest, AReaderInOrderGetsTheBatchesThatFitOnAnyThread) {
+  Random random(1);
+  for (const int32_t interval_bytes : {0, 4096, 100'000}) {
+    LogFixture f;
+    f.options.config.index_interval_bytes = interval_bytes;
+    f.options.config.segment_bytes = 4 << 20;
+    f.Create();
+    std::vector<int64_t> sizes;  // by offset
+    for (int i = 0; i < 3000; ++i) {
+      const std::string batch = MakeBatch("a", 1, random.Below(random.OneIn(50) ? 80'000 : 3'000));
+      sizes.push_back(std::ssize(batch));
+      f.Add(batch);
+    }
+    int unblocked_count = 0;
+    for (int64_t offset = 0; offset < 3000;) {
+      const int64_t max_bytes = random.Between(0, random.OneIn(2) ? 20'000 : 200'000);
+      const int64_t bound = random.OneIn(4) ? offset + random.Between(1, 50) : INT64_MAX;
+      const bool is_hot = !random.OneIn(5);
+      f.disk.SetResident(is_hot);
+      const std::optional<ReadResult> unblocked = ReadOnProcessor(f, offset, max_bytes, bound);
+      const ReadResult read = unblocked.has_value() ? *unblocked : f.Read(offset, max_bytes, bound);
+      unblocked_count += unblocked.has_value();
+      const int64_t end = read.next_offset;
+      ASSERT_TRUE(is_hot || !unblocked.has_value() || end == bound || end == 3000) << offset;
+      ASSERT_EQ(read.had_to_search, !unblocked.has_value());
+      ASSERT_EQ(RecordBatchView(f.BytesOf(read.slice)).base_offset(), offset);
+      ASSERT_LE(end, bound);
+      const int64_t size_bytes = read.slice.size_bytes;
+      ASSERT_EQ(size_bytes, std::reduce(sizes.begin() + offset, sizes.begin() + end));
+      ASSERT_TRUE(size_bytes <= max_bytes || end == offset + 1);
+      ASSERT_TRUE(end == bound || read.reached_segment_end || size_bytes + sizes[end] > max_bytes);
+      offset = end;
+    }
+    EXPECT_GT(unblocked_count, 50) << interval_bytes;
+  }
+}
+
+TEST(PartitionLogTest, AProcessorLeavesALongWalkToAHandler) {
+  LogFixture f;
+  f.options.config.index_interval_bytes = 10'000'000;
+  f.Create();
+  for (int i = 0; i < 50; ++i) f.Add(MakeBatch("a", 1, 100'000));
+  const int64_t offset = f.Read(0, 1).next_offset;
+  EXPECT_TRUE(ReadOnProcessor(f, offset, 1 << 20).has_value());
+  EXPECT_FALSE(ReadOnProcessor(f, offset, 2 << 20).has_value());
+}
+
+TEST(PartitionLogTest, AProcessorLeavesADamagedIndexToAHandler) {
+  LogFixture f;
+  f.Create();
+  const std::string batch = MakeBatch("a", 1, 10'000);
+  for (int i = 0; i < 20; ++i) f.Add(batch);
+  ASSERT_TRUE(f.log->Close().ok());
+  f.Open(/*clean=*/true, 20);
+  const int64_t offset = f.Read(0, 3 * std::ssize(batch)).next_offset;
+  const FileRef index =
+      *f.disk.Open("/data/t-0/" + LogSegment::FileName(0, ".index"), OpenMode::kReadWrite);
+  char position[4];
+  StoreBigEndian<int32_t>(position, static_cast<int32_t>(6 * batch.size() - 100));
+  ASSERT_TRUE(index->WriteAll(5 * 8 + 4, position, sizeof position).ok());
+  EXPECT_FALSE(ReadOnProcessor(f, offset, 3 * std::ssize(batch)).has_value());
+  EXPECT_EQ(f.Read(offset, 3 * std::ssize(batch)).next_offset, 6);
 }
 
 TEST(PartitionLogTest, TheFirstBatchIsReturnedEvenIfLargerThanTheLimit) {

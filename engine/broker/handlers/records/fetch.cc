@@ -94,12 +94,12 @@ void HandleFetch(const BrokerServices& services, RequestContext context) {
   if (error != ErrorCode::kNone) return context.Reply(proto::FetchResponse{.error_code = error});
   if (session == nullptr && SuitsImplicitSession(services.config, request, context.version())) {
     const Session& connection = context.session();
-    const bool was_at_tail = connection.marks.Has(SessionMarks::kExpectsBriefRequest);
+    const bool was_brief = connection.marks.Has(SessionMarks::kExpectsBriefRequest);
     session =
         services.fetch_sessions->BeginImplicit(request, uses_topic_ids, connection.principal(),
                                                {connection.peer.address, connection.peer.port,
                                                 context.version(), !request.rack_id.empty()},
-                                               /*may_create=*/was_at_tail);
+                                               /*may_create=*/was_brief);
   }
   if (session != nullptr && services.authorizer != nullptr) {
     session->ExpandAfterAclChange(services.authorizer->acls_version(), request.topics);

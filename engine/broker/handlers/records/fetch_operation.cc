@@ -276,6 +276,7 @@ bool FetchOperation::HasUrgentError(const PartitionState& state) const {
 
 void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
   state.has_diverged = state.must_tell = state.may_rest = state.has_reached_end = false;
+  state.had_to_search = false;
   state.preferred_replica = NearestReplica::kNone;
   state.slice = FileSlice();
   state.ready_bytes = 0;
@@ -372,6 +373,7 @@ void FetchOperation::TakeRead(PartitionState& state, std::optional<ReadResult> r
   state.slice = std::move(result.slice);
   state.recent = result.recent;
   state.next_offset = result.next_offset;
+  state.had_to_search = result.had_to_search;
   state.ready_bytes = state.slice.size_bytes;
   if (Offset(result.next_offset) >= state.visible_end) return;
   // The log holds more than the slice. A slice has only whole batches and rarely meets its limit
@@ -513,6 +515,17 @@ std::vector<NetworkSend::Part> FetchOperation::TakeRecords() {
   return records;
 }
 
+bool FetchOperation::LagsInCache() const {
+  size_t lagging_count = 0;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
+      if (state.error != ErrorCode::kNone || state.had_to_search) return false;
+      if (Offset(state.next_offset) < state.visible_end) ++lagging_count;
+    }
+  }
+  return lagging_count < kMinPreloadCount;
+}
+
 void FetchOperation::MaybeDelayNextFetch() {
   SessionMarks& marks = context_.session().marks;
   // A request of another API would have no news that ends its delay.
@@ -557,8 +570,8 @@ void FetchOperation::Answer() {
     }
   }
   std::vector<NetworkSend::Part> records = TakeRecords();
-  // For IsTailFetch, and for the start of an implicit session.
-  context_.session().marks.Set(SessionMarks::kExpectsBriefRequest, is_at_tail_);
+  // For IsBriefFetch, and for the start of an implicit session.
+  context_.session().marks.Set(SessionMarks::kExpectsBriefRequest, is_at_tail_ || LagsInCache());
   if (session_ != nullptr) MaybeDelayNextFetch();
   // The session must be back in the cache before the client can send its next request.
   if (has_implicit_session()) {

@@ -42,7 +42,7 @@ std::optional<FetchStart> ReadFetchStart(absl::string_view frame) {
 
 }  // namespace
 
-bool IsTailFetch(absl::string_view frame, const Session& connection) {
+bool IsBriefFetch(absl::string_view frame, const Session& connection) {
   if (!connection.marks.Has(SessionMarks::kExpectsBriefRequest)) return false;
   if (frame.size() > kMaxFetchFrameBytes) return false;
   const std::optional<FetchStart> start = ReadFetchStart(frame);

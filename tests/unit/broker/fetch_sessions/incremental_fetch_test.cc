@@ -192,7 +192,7 @@ TEST_F(IncrementalFetchTest, OnlyASessionThatHasReadToTheEndStartsOnTheProcessor
   Append(0);
   const auto is_next_inline = [this](int16_t version) {
     const proto::FetchRequest next{.session_id = session_id_, .session_epoch = epoch_};
-    return IsTailFetch(FrameOf(next, version), session);
+    return IsBriefFetch(FrameOf(next, version), session);
   };
   for (int16_t version = 7; version <= kById; ++version) {
     epoch_ = 0;
@@ -211,7 +211,7 @@ TEST_F(IncrementalFetchTest, WithoutASessionTheConnectionsLastFetchDecides) {
   Append(0);
   for (int16_t version = 4; version <= kById; ++version) {
     proto::FetchRequest request{.min_bytes = 1, .max_bytes = 1, .topics = {Wanting(0, 0)}};
-    const auto is_inline = [&] { return IsTailFetch(FrameOf(request, version), session); };
+    const auto is_inline = [&] { return IsBriefFetch(FrameOf(request, version), session); };
     Call(request, version);
     EXPECT_FALSE(is_inline()) << version;
     request.topics = {Wanting(0, 1)};
@@ -256,6 +256,52 @@ TEST_F(IncrementalFetchTest, TheProcessorLeavesASearchInASegmentToAHandler) {
     Pump();
     EXPECT_EQ(Text(exchange->As<proto::FetchResponse>(kById)), "0+");
   }
+}
+
+class LaggingFetchTest : public IncrementalFetchTest {
+ protected:
+  void SetUp() override {
+    IncrementalFetchTest::SetUp();
+    for (int i = 0; i < 90; ++i) Append(i % 3);
+    processor_lane.Open();
+  }
+  // Fetches the next batch of each partition, and tells the threads that the request has met.
+  std::string FetchNext(const std::vector<int32_t>& partitions) {
+    proto::FetchRequest request = Waiting(Next(partitions, offset_++));
+    for (auto& topic : request.topics)
+      topic.partitions[0].partition_max_bytes = static_cast<int32_t>(MakeBatch("x").size());
+    const std::string frame = FrameOf(request, kById);
+    const bool is_brief = IsBriefFetch(frame, session);
+    const auto exchange = is_brief ? StartOnProcessor(frame) : SendFrame(frame);
+    const bool was_answered = exchange->answered();
+    Pump();
+    const auto response = exchange->As<proto::FetchResponse>(kById);
+    session_id_ = response.session_id;
+    EXPECT_EQ(std::ranges::count(Text(response), '+'), std::ssize(partitions));
+    if (!is_brief) return "handler";
+    return was_answered ? "processor" : "both";
+  }
+
+  int64_t offset_ = 1;
+};
+
+TEST_F(LaggingFetchTest, TheProcessorServesCachedRecordsAfterAFetchWithoutASearch) {
+  const std::vector<int32_t> partitions = {0, 1};
+  EXPECT_EQ(FetchNext(partitions), "handler");
+  EXPECT_EQ(FetchNext(partitions), "handler");
+  EXPECT_EQ(FetchNext(partitions), "processor");
+  disk.SetResident(false);
+  EXPECT_EQ(FetchNext(partitions), "both");
+  EXPECT_EQ(FetchNext(partitions), "handler");
+  disk.SetResident(true);
+  EXPECT_EQ(FetchNext(partitions), "handler");
+  EXPECT_EQ(FetchNext(partitions), "processor");
+  offset_ += 5;
+  EXPECT_EQ(FetchNext(partitions), "both");
+}
+
+TEST_F(LaggingFetchTest, HandlersServeAConsumerThatLagsInThreePartitions) {
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(FetchNext({0, 1, 2}), "handler");
 }
 
 TEST_F(IncrementalFetchTest, ADivergedLogIsNews) {
@@ -331,7 +377,7 @@ class DelayedFetchTest : public IncrementalFetchTest, private ReceiveDelay::Owne
   }
   std::shared_ptr<Exchange> Start(const proto::FetchRequest& request) {
     const std::string frame = FrameOf(request, kById);
-    return IsTailFetch(frame, session) ? StartOnProcessor(frame) : SendFrame(frame);
+    return IsBriefFetch(frame, session) ? StartOnProcessor(frame) : SendFrame(frame);
   }
   // Returns the delay behind a fetch that has waited 3 ms for a batch of partition 0.
   RefPtr<ReceiveDelay> Relay(const Change& change = [](proto::FetchRequest&) {}) {

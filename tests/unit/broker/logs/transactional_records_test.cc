@@ -481,7 +481,7 @@ TEST_F(TransactionalRecordsTest, AProcessorServesASessionThatWaitsAtTheLastStabl
   request.session_id = session_id;
   request.session_epoch = 1;
   const std::string frame = FrameOf(request, 12);
-  ASSERT_TRUE(IsTailFetch(frame, session));
+  ASSERT_TRUE(IsBriefFetch(frame, session));
   const ExchangePtr fetch = StartOnProcessor(frame);
   End(7, false);
   EXPECT_FALSE(fetch->answered());

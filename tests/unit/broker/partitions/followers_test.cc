@@ -197,7 +197,7 @@ TEST_F(FollowersTest, ARoundOfReplicationNeedsNoHandler) {
   Call(InSession(1, 0), kFollowerVersion);
   processor_lane.Open();
   const std::string frame = FrameOf(InSession(-1), kFollowerVersion);
-  ASSERT_TRUE(IsTailFetch(frame, session));
+  ASSERT_TRUE(IsBriefFetch(frame, session));
   const auto fetch = StartOnProcessor(frame);
   const auto produce = StartOnProcessor(FrameOf(MakeProduce("t", batch_), 9));
   processor_lane.RunPosted();

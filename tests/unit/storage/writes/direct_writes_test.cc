@@ -8,6 +8,7 @@
 
 #include "engine/base/manual_clock.h"
 #include "engine/base/random.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/storage/direct/direct_gate.h"
 #include "engine/storage/recovery/log_recovery.h"
 #include "gtest/gtest.h"
@@ -110,6 +111,21 @@ TEST(DirectWritesTest, AReadThatEndsInTheWindowIsNotCold) {
   const LogSegmentRef segment = f.log->Segments().front();
   EXPECT_TRUE(segment->FindEndOfColdRead(0, 200'000).has_value());
   EXPECT_FALSE(segment->FindEndOfColdRead(0, 390'000).has_value());
+}
+
+TEST(DirectWritesTest, AProcessorServesAReaderThatLagsInTheWindow) {
+  WriteFixture f;
+  f.Read(0);
+  for (int i = 0; i < 10; ++i) f.AddRecord(3000);
+  const std::string file = f.FirstFile();
+  f.disk.SetResident(false);
+  ReadResult read = f.Read(0, 10'000);
+  const BlockingScope on_processor(Blocking::kForbidden);
+  for (const int64_t end : {6, 9, 10}) {
+    read = f.log->TryRead(read.next_offset, 10'000, INT64_MAX, true).value_or(ReadResult());
+    ASSERT_EQ(read.next_offset, end);
+    EXPECT_EQ(f.Sent(read), file.substr(read.slice.position, read.slice.size_bytes));
+  }
 }
 
 TEST(DirectWritesTest, PinnedBlocksKeepTheirBytesAndSendRunsThroughThePageCache) {
