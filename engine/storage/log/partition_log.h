@@ -99,7 +99,7 @@ struct ReadResult {
   int64_t next_offset = -1;
   // The slice ends where its segment ends: no read can add to it.
   bool reached_segment_end = false;
-  // A thread that must not block would have got no result.
+  // The read made a search that only a thread which may block can make.
   bool had_to_search = false;
   int64_t log_start_offset = -1;
   int64_t log_end_offset = -1;
@@ -185,7 +185,7 @@ class PartitionLog : public Flushable,
                   bool min_one_batch) const;
   // The same on any thread. Unless MayBlock(), the slice's file is pinned, and there is no result
   // where the read would have to open a file or to search in one. A reader that follows the log's
-  // end needs neither, and nor does a reader that goes through cached batches in order.
+  // end needs neither, and a reader that lags in memory usually does not (decision 0095).
   std::optional<ReadResult> TryRead(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                                     bool min_one_batch, ReadEnd read_end = ReadEnd::kExact) const;
   // A reader has all committed records, so gathered appends and the next append are synced at once.

@@ -157,7 +157,8 @@ Range FindNextRange(const LogSegments& segments, int64_t offset, int64_t bound_o
   }
   const std::optional<OffsetPosition> end =
       segment->TryEndOfBatchesBefore(*position, *position + max_bytes, extent.size_bytes);
-  if (!end.has_value() || end->offset > bound_offset) return {};
+  // An offset outside this range may also come from a damaged index entry inside the first batch.
+  if (!end.has_value() || end->offset <= offset || end->offset > bound_offset) return {};
   return {std::move(segment), extent, *position, *end};
 }
 
@@ -182,7 +183,8 @@ absl::StatusOr<Range> FindRange(const LogSegments& segments, int64_t offset, int
     const absl::StatusOr<LogSegment::Batch> bound =
         segment->FindBatch(bound_offset, extent.size_bytes);
     if (!bound.ok() && !absl::IsOutOfRange(bound.status())) return bound.status();
-    if (bound.ok()) end = {bound->base_offset, bound->position};
+    // A compressed message of the old formats has its last offset as its base.
+    if (bound.ok()) end = {std::min(bound->base_offset, bound_offset), bound->position};
   }
   const int64_t limit = position + std::max<int64_t>(max_bytes, 0);
   if (limit >= end.position) return range;

@@ -38,18 +38,22 @@ LogSegment::Batch BatchAt(const BatchCursor& cursor) {
           header.max_timestamp()};
 }
 
-// The place after the last batch that ends at or before `limit`. The cursor has not stepped yet.
+// The place after the last batch that ends at or before `limit`, or position 0 if the cursor cannot
+// tell. The cursor has not stepped yet.
 absl::StatusOr<OffsetPosition> WalkToLimit(BatchCursor& cursor, int64_t limit) {
-  std::optional<OffsetPosition> end;
+  OffsetPosition end;
   while (cursor.Next()) {
     const RecordBatchView header = cursor.header();
-    // The batch before the cursor's first ends where that one starts, and need not be read.
-    if (cursor.end_position() > limit)
-      return end.value_or(OffsetPosition{header.base_offset(), cursor.position()});
+    if (cursor.end_position() > limit) {
+      // The batch before the cursor's first need not be read, unless this one names only its last
+      // offset, as a compressed message of the old formats does.
+      if (end.position > 0 || IsLegacyMagic(header.magic())) return end;
+      return OffsetPosition{header.base_offset(), cursor.position()};
+    }
     end = {header.last_offset() + 1, cursor.end_position()};
   }
   GYRE_RETURN_IF_ERROR(cursor.status());
-  return end.value_or(OffsetPosition());
+  return end;
 }
 
 }  // namespace
@@ -368,8 +372,8 @@ absl::StatusOr<int64_t> LogSegment::EndOfBatchesBefore(int64_t from, int64_t lim
                             ? from
                             : std::max(from, offset_index_.LookupPosition(limit).position);
   absl::StatusOr<OffsetPosition> end = walk_from(start);
-  if (!end.ok() && start > from)
-    end = walk_from(from);  // The index is damaged; the log need not be.
+  // After an error the index may be damaged; the log need not be.
+  if (start > from && (!end.ok() || end->position == 0)) end = walk_from(from);
   GYRE_RETURN_IF_ERROR(end.status());
   if (end->position <= from) return from;
   *next_offset = end->offset;

@@ -588,6 +588,26 @@ TEST_F(LogOpeningTest, SegmentsOfFormats0And1AreServedAsTheyAre) {
   }
 }
 
+// Such a message names only its last offset. A share group acquires the offsets up to next_offset.
+TEST_F(LogOpeningTest, AReadEndsBeforeTheFirstOffsetOfTheNextCompressedMessage) {
+  std::string inner;
+  for (int i = 0; i < 4; ++i) inner += LegacyMessage(i, 1, std::string(2000, 'x'), kTestNow);
+  // Only the attributes tell of a codec, so that each message is long enough for an index entry.
+  const auto message = [&](int64_t last) {
+    return LegacyMessage(last, 1, inner, kTestNow, Codec::kGzip);
+  };
+  std::string segment;
+  for (int64_t last = 3; last < 80; last += 4) segment += message(last);
+  WriteSegment(0, {segment});
+  Open(/*clean=*/false, -1);
+  const int64_t size_bytes = std::ssize(message(0));
+  for (const int64_t count : {1, 3, 5}) {
+    EXPECT_EQ(Read(0, INT32_MAX, 4 * count).next_offset, 4 * count);
+    for (int64_t offset = 0; offset < 40; offset += 4 * count)
+      EXPECT_EQ(Read(offset, count * size_bytes + 1).next_offset, offset + 4 * count) << count;
+  }
+}
+
 TEST_F(LogOpeningTest, ATornMessageOfFormat1IsCut) {
   const std::string whole = LegacyMessage(0, 1, "value", 5);
   for (const size_t torn_bytes : {size_t{5}, size_t{30}, whole.size() - 1}) {

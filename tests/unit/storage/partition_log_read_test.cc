@@ -117,7 +117,7 @@ TEST(PartitionLogTest, AReaderInOrderGetsTheBatchesThatFitOnAnyThread) {
       f.disk.SetResident(is_hot);
       const std::optional<ReadResult> unblocked = ReadOnProcessor(f, offset, max_bytes, bound);
       const ReadResult read = unblocked.has_value() ? *unblocked : f.Read(offset, max_bytes, bound);
-      unblocked_count += unblocked.has_value();
+      unblocked_count += unblocked.has_value() && max_bytes > 20'000;  // by the index
       const int64_t end = read.next_offset;
       ASSERT_TRUE(is_hot || !unblocked.has_value() || end == bound || end == 3000) << offset;
       ASSERT_EQ(read.had_to_search, !unblocked.has_value());
@@ -129,7 +129,7 @@ TEST(PartitionLogTest, AReaderInOrderGetsTheBatchesThatFitOnAnyThread) {
       ASSERT_TRUE(end == bound || read.reached_segment_end || size_bytes + sizes[end] > max_bytes);
       offset = end;
     }
-    EXPECT_GT(unblocked_count, 50) << interval_bytes;
+    EXPECT_GT(unblocked_count, 20) << interval_bytes;
   }
 }
 
@@ -143,21 +143,29 @@ TEST(PartitionLogTest, AProcessorLeavesALongWalkToAHandler) {
   EXPECT_FALSE(ReadOnProcessor(f, offset, 2 << 20).has_value());
 }
 
-TEST(PartitionLogTest, AProcessorLeavesADamagedIndexToAHandler) {
+TEST(PartitionLogTest, ADamagedIndexDoesNotCutTheFirstBatchOfAReaderInOrder) {
   LogFixture f;
   f.Create();
-  const std::string batch = MakeBatch("a", 1, 10'000);
-  for (int i = 0; i < 20; ++i) f.Add(batch);
+  const std::string bytes = MakeBatch("a", 1, 20'000);
+  const int64_t size = std::ssize(bytes);
+  for (int i = 0; i < 20; ++i) f.Add(bytes);
   ASSERT_TRUE(f.log->Close().ok());
   f.Open(/*clean=*/true, 20);
-  const int64_t offset = f.Read(0, 3 * std::ssize(batch)).next_offset;
-  const FileRef index =
-      *f.disk.Open("/data/t-0/" + LogSegment::FileName(0, ".index"), OpenMode::kReadWrite);
-  char position[4];
-  StoreBigEndian<int32_t>(position, static_cast<int32_t>(6 * batch.size() - 100));
-  ASSERT_TRUE(index->WriteAll(5 * 8 + 4, position, sizeof position).ok());
-  EXPECT_FALSE(ReadOnProcessor(f, offset, 3 * std::ssize(batch)).has_value());
-  EXPECT_EQ(f.Read(offset, 3 * std::ssize(batch)).next_offset, 6);
+  const auto overwrite = [&](absl::string_view suffix, int64_t at, absl::string_view text) {
+    const std::string path = "/data/t-0/" + LogSegment::FileName(0, suffix);
+    return (*f.disk.Open(path, OpenMode::kReadWrite))->WriteAll(at, text.data(), text.size());
+  };
+  ASSERT_EQ(f.Read(2, size).next_offset, 3);
+  ASSERT_TRUE(ReadOnProcessor(f, 3, size).has_value());
+  // The entry of offset 4 points into the batch before, at a value that is no header or is one.
+  std::string position(4, '\0');
+  StoreBigEndian<int32_t>(position.data(), static_cast<int32_t>(4 * size - 100));
+  ASSERT_TRUE(overwrite(".index", 3 * 8 + 4, position).ok());
+  for (const size_t header_bytes : {size_t{0}, batch::kHeaderBytes}) {
+    ASSERT_TRUE(overwrite(".log", 4 * size - 100, bytes.substr(0, header_bytes)).ok());
+    EXPECT_FALSE(ReadOnProcessor(f, 3, size).has_value());
+    EXPECT_EQ(f.Read(3, size).slice.size_bytes, size);
+  }
 }
 
 TEST(PartitionLogTest, TheFirstBatchIsReturnedEvenIfLargerThanTheLimit) {
