@@ -1,4 +1,5 @@
 """A fetch of records that are only on the disk leaves the kernel's read-ahead undisturbed."""
+import errno
 import itertools
 import os
 import random
@@ -34,6 +35,15 @@ def can_be_cold(segment):
     return resource.getrusage(resource.RUSAGE_THREAD).ru_inblock > blocks
 
 
+def has_reads_without_a_wait(segment):
+    with segment.open("rb") as file:
+        file.read(1)
+        try:
+            return os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT) == 1
+        except OSError as error:
+            return error.errno != errno.EOPNOTSUPP
+
+
 def evict_topic(directory, topic):
     segments = list(Path(directory).glob(f"{topic}-*/*.log"))
     if not any(can_be_cold(segment) for segment in segments):
@@ -42,8 +52,8 @@ def evict_topic(directory, topic):
         evict(segment)
 
 
-def fetched_offsets(client, offset, isolation=0):
-    error, _, records = client.fetch("t", 0, offset, FETCH_BYTES, isolation=isolation)
+def fetched_offsets(client, offset, isolation=0, max_bytes=FETCH_BYTES):
+    error, _, records = client.fetch("t", 0, offset, max_bytes, isolation=isolation)
     check_equal((error, len(records) % len(BATCH)), (0, 0), "the error and the bytes of a cut batch")
     return [batch.base_offset for batch in wire.split_batches(records)]
 
@@ -93,31 +103,38 @@ def hot_and_cold_pages_are_told_apart_on_an_overlay(binary, scratch):
 
 
 def a_network_thread_serves_a_lagging_consumer_only_from_the_cache(binary, scratch):
-    def third_fetch(is_cold):
-        """Returns whether a handler woke for that fetch, and the threads that made reads which may wait."""
+    def third_fetch_wakes_a_handler(max_bytes, prepare):
         segment.read_bytes()
-        offsets = fetched_offsets(client, 0)
-        offsets += fetched_offsets(client, len(offsets))
-        if is_cold:
-            evict(segment)
-        schedules, first = handler_schedules(server), len(reads.callers)
-        offsets += fetched_offsets(client, len(offsets))
+        offsets = fetched_offsets(client, 0, max_bytes=max_bytes)
+        offsets += fetched_offsets(client, len(offsets), max_bytes=max_bytes)
+        prepare(segment)
+        schedules = handler_schedules(server)
+        offsets += fetched_offsets(client, len(offsets), max_bytes=max_bytes)
         check_equal(offsets, list(range(len(offsets))), "the offsets")
-        return handler_schedules(server) > schedules, reads.callers[first:]
+        return handler_schedules(server) > schedules
 
-    directory = Path(scratch, "lagging-fetch")
+    def is_read_by_a_handler(max_bytes):
+        first = len(reads.callers)
+        return third_fetch_wakes_a_handler(max_bytes, evict) and reads.callers[first:]
+
+    directory, sizes = Path(scratch, "lagging-fetch"), (12 << 10, 64 << 10, FETCH_BYTES)
     server = Gyred(binary, str(directory))
     with watching(server, "pread64") as reads, Client(server.port) as client:
         calls.create_topic(client, "t")
-        for _ in range(BATCH_COUNT):
+        for _ in range(520):  # A block of 512 index entries is then in the file.
             check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
         segment, = directory.glob("t-0/*.log")
         # Periodic work wakes handlers too, and the kernel may keep or drop a page against the test's wish.
-        calls.wait_until(lambda: not third_fetch(is_cold=False)[0], "a fetch without a handler", seconds=30)
+        for size in sizes:
+            calls.wait_until(lambda size=size: not third_fetch_wakes_a_handler(size, Path.read_bytes),
+                             "a fetch without a handler", seconds=30)
         if not can_be_cold(segment):
             raise Skip("the file system reads from no disk")
-        calls.wait_until(lambda: {name[:7] for name in third_fetch(is_cold=True)[1]} == {"handler"},
-                         "a cold fetch that only handlers read for", seconds=30)
+        if not has_reads_without_a_wait(segment):
+            raise Skip("the file system has no RWF_NOWAIT, so network threads read cached pages with pread")
+        for size in sizes:
+            calls.wait_until(partial(is_read_by_a_handler, size), "a cold fetch on a handler", seconds=30)
+        check_equal(reads.network_callers(), [], "the network threads that made a read which may wait")
 
 
 def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):

@@ -27,6 +27,8 @@ constexpr int16_t kFirstVersionWithRack = 11;
 constexpr int16_t kFirstVersionWithLeaderHints = 16;
 // Reading more would hold up the processor's other connections for too long.
 constexpr size_t kMaxInlinePartitionCount = 512;
+// More partitions that lag may need a preload, and make the hand-over a small part of the cost.
+constexpr size_t kMaxInlineLaggingCount = kMinPreloadCount - 1;
 // The half of a waiting item's bytes that its PartitionState leaves.
 constexpr int64_t kSessionBytesPerItem = 256;
 // A delay may lengthen an empty fetch's wait, by a tenth at most.
@@ -215,7 +217,8 @@ int64_t FetchOperation::MaybePreload() {
 
 void FetchOperation::ReadEach() {
   needs_read_ = !MayBlock() && partition_count_ > kMaxInlinePartitionCount;
-  is_at_tail_ = true;
+  is_at_tail_ = suits_processor_ = true;
+  size_t lagging_count = 0;
   read_bytes_ = 0;
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
@@ -239,6 +242,10 @@ void FetchOperation::ReadEach() {
       must_tell_ |= state.must_tell || HasUrgentError(state);
       const bool has_more = Offset(state.next_offset) < state.visible_end;
       is_at_tail_ &= state.error == ErrorCode::kNone && !has_more;
+      lagging_count += has_more;
+      suits_processor_ &=
+          state.error == ErrorCode::kNone && lagging_count <= kMaxInlineLaggingCount;
+      needs_read_ |= lagging_count > kMaxInlineLaggingCount && !MayBlock();
       if (max_bytes > 0) cold_limit.OnRead(state.slice.size_bytes, has_more);
     }
   }
@@ -276,7 +283,6 @@ bool FetchOperation::HasUrgentError(const PartitionState& state) const {
 
 void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
   state.has_diverged = state.must_tell = state.may_rest = state.has_reached_end = false;
-  state.had_to_search = false;
   state.preferred_replica = NearestReplica::kNone;
   state.slice = FileSlice();
   state.ready_bytes = 0;
@@ -373,7 +379,7 @@ void FetchOperation::TakeRead(PartitionState& state, std::optional<ReadResult> r
   state.slice = std::move(result.slice);
   state.recent = result.recent;
   state.next_offset = result.next_offset;
-  state.had_to_search = result.had_to_search;
+  suits_processor_ &= !result.had_to_search;
   state.ready_bytes = state.slice.size_bytes;
   if (Offset(result.next_offset) >= state.visible_end) return;
   // The log holds more than the slice. A slice has only whole batches and rarely meets its limit
@@ -515,17 +521,6 @@ std::vector<NetworkSend::Part> FetchOperation::TakeRecords() {
   return records;
 }
 
-bool FetchOperation::LagsInCache() const {
-  size_t lagging_count = 0;
-  for (const TopicState& topic : topics_) {
-    for (const PartitionState& state : topic.partitions) {
-      if (state.error != ErrorCode::kNone || state.had_to_search) return false;
-      if (Offset(state.next_offset) < state.visible_end) ++lagging_count;
-    }
-  }
-  return lagging_count < kMinPreloadCount;
-}
-
 void FetchOperation::MaybeDelayNextFetch() {
   SessionMarks& marks = context_.session().marks;
   // A request of another API would have no news that ends its delay.
@@ -571,7 +566,7 @@ void FetchOperation::Answer() {
   }
   std::vector<NetworkSend::Part> records = TakeRecords();
   // For IsBriefFetch, and for the start of an implicit session.
-  context_.session().marks.Set(SessionMarks::kExpectsBriefRequest, is_at_tail_ || LagsInCache());
+  context_.session().marks.Set(SessionMarks::kExpectsBriefRequest, is_at_tail_ || suits_processor_);
   if (session_ != nullptr) MaybeDelayNextFetch();
   // The session must be back in the cache before the client can send its next request.
   if (has_implicit_session()) {

@@ -91,7 +91,6 @@ class FetchOperation final : public DelayedOperation {
     bool must_tell = false;
     // A consumer's read reached the end, so only a change of the partition can add to the result.
     bool has_reached_end = false;
-    bool had_to_search = false;
     bool is_kept = false;  // The latest pass did not read the partition again.
 
     // A partition that the client may not read counts as unknown.
@@ -160,8 +159,6 @@ class FetchOperation final : public DelayedOperation {
   bool MustAnswer() const;
   bool is_content_with_one_batch() const { return min_bytes_ <= 1; }
   bool has_implicit_session() const { return session_ != nullptr && session_->is_implicit(); }
-  // Whether few partitions lag, and a processor could have read them (decision 0095).
-  bool LagsInCache() const;
   void MaybeDelayNextFetch();
   void Answer();
   // The records that the response has not copied, in the order of its partitions.
@@ -198,6 +195,8 @@ class FetchOperation final : public DelayedOperation {
   // True after an urgent error, or when a partition must tell.
   bool must_tell_ = false;
   bool is_at_tail_ = false;  // The slices reach the end of every partition.
+  // No read failed or searched, and few partitions lag (decision 0095).
+  bool suits_processor_ = false;
 };
 
 }  // namespace gyre

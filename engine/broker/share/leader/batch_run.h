@@ -46,7 +46,7 @@ struct BatchRun {
   RecentBytes recent = {};
 };
 
-// Unless MayBlock(), there is a result only for a run that may be joined, at the end of the log.
+// Unless MayBlock(), there is a result only for a run that may be joined and needs no search.
 std::optional<BatchRun> TryReadBatchRun(const PartitionLog& log, const BatchRunLimits& limits);
 
 }  // namespace gyre

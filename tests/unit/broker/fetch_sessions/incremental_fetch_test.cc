@@ -302,6 +302,8 @@ TEST_F(LaggingFetchTest, TheProcessorServesCachedRecordsAfterAFetchWithoutASearc
 
 TEST_F(LaggingFetchTest, HandlersServeAConsumerThatLagsInThreePartitions) {
   for (int i = 0; i < 5; ++i) EXPECT_EQ(FetchNext({0, 1, 2}), "handler");
+  session.marks.Set(SessionMarks::kExpectsBriefRequest, true);  // as after a pause at the tail
+  EXPECT_EQ(FetchNext({0, 1, 2}), "both");
 }
 
 TEST_F(IncrementalFetchTest, ADivergedLogIsNews) {
