@@ -9,14 +9,15 @@ from concurrent.futures import ThreadPoolExecutor
 import kafka_wire as wire
 from admin_pages import AdminGyred
 from calls import wait_until
-from harness import Gyred, check, check_equal, skip_if_sanitized
+from harness import Gyred, Skip, check, check_equal, skip_if_sanitized
 from limited import LIMIT_BYTES, LimitedGyred
-from live_flags import metric
+from live_flags import has_zero_copy, metric
 from short_memory import least_memory
 
 ONE_THREAD = ["--num_network_threads=1", "--log_flush=none"]
 WATCHED = ONE_THREAD + ["--admin_listener=127.0.0.1:0"]
 WAITS = "network_memory_waits_total"
+HELD = "network_zero_copy_held_bytes"
 BATCHES = 16
 
 
@@ -173,6 +174,17 @@ def zero_copy_to_readers_that_never_read_stays_within_the_memory_limit(binary: s
         return server.check_peak("answers that wait in their sockets")
 
 
+def a_gauge_shows_the_buffers_that_zero_copy_keeps_for_a_reader(binary: str, scratch: str) -> None:
+    with AdminGyred(binary, os.path.join(scratch, "held"), WATCHED) as server:
+        if not has_zero_copy(server):
+            raise Skip("the kernel has no zero-copy send")
+        with wire.Connection(server.port) as client:
+            client.send(wire.FETCH, 4, fetch_body([wanted_errors(900_000)]))  # more than the window takes
+            wait_until(lambda: metric(server, HELD) > 0, "a buffer that waits for its reader")
+            client.receive()
+            wait_until(lambda: metric(server, HELD) == 0, "the buffer's release")
+
+
 def small_requests_that_wait_behind_a_large_one_take_little_memory(binary: str, scratch: str) -> None:
     """The last fetch of each client would wait in the block that the produce was received into."""
     def add_clients(count: int) -> int:
@@ -232,6 +244,7 @@ ALL = [
     slow_readers_stay_while_others_wait_for_memory,
     readers_that_stop_among_the_records_stay_within_the_memory_limit,
     zero_copy_to_readers_that_never_read_stays_within_the_memory_limit,
+    a_gauge_shows_the_buffers_that_zero_copy_keeps_for_a_reader,
     small_requests_that_wait_behind_a_large_one_take_little_memory,
     stalled_readers_of_many_small_batches_are_not_closed,
     client_that_closes_during_a_fetch_frees_its_place,
