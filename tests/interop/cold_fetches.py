@@ -103,19 +103,16 @@ def hot_and_cold_pages_are_told_apart_on_an_overlay(binary, scratch):
 
 
 def a_network_thread_serves_a_lagging_consumer_only_from_the_cache(binary, scratch):
-    def third_fetch_wakes_a_handler(max_bytes, prepare):
+    def third_fetch(max_bytes, prepare):
+        """Returns the wake-ups of handlers, and the reads that may wait, during that fetch."""
         segment.read_bytes()
         offsets = fetched_offsets(client, 0, max_bytes=max_bytes)
         offsets += fetched_offsets(client, len(offsets), max_bytes=max_bytes)
         prepare(segment)
-        schedules = handler_schedules(server)
+        schedules, read_count = handler_schedules(server), len(reads.callers)
         offsets += fetched_offsets(client, len(offsets), max_bytes=max_bytes)
         check_equal(offsets, list(range(len(offsets))), "the offsets")
-        return handler_schedules(server) > schedules
-
-    def is_read_by_a_handler(max_bytes):
-        first = len(reads.callers)
-        return third_fetch_wakes_a_handler(max_bytes, evict) and reads.callers[first:]
+        return handler_schedules(server) - schedules, len(reads.callers) - read_count
 
     directory, sizes = Path(scratch, "lagging-fetch"), (12 << 10, 64 << 10, FETCH_BYTES)
     server = Gyred(binary, str(directory))
@@ -126,14 +123,14 @@ def a_network_thread_serves_a_lagging_consumer_only_from_the_cache(binary, scrat
         segment, = directory.glob("t-0/*.log")
         # Periodic work wakes handlers too, and the kernel may keep or drop a page against the test's wish.
         for size in sizes:
-            calls.wait_until(lambda size=size: not third_fetch_wakes_a_handler(size, Path.read_bytes),
+            calls.wait_until(lambda size=size: third_fetch(size, Path.read_bytes)[0] == 0,
                              "a fetch without a handler", seconds=30)
         if not can_be_cold(segment):
             raise Skip("the file system reads from no disk")
         if not has_reads_without_a_wait(segment):
             raise Skip("the file system has no RWF_NOWAIT, so network threads read cached pages with pread")
         for size in sizes:
-            calls.wait_until(partial(is_read_by_a_handler, size), "a cold fetch on a handler", seconds=30)
+            calls.wait_until(lambda size=size: all(third_fetch(size, evict)), "a cold fetch on a handler", seconds=30)
         check_equal(reads.network_callers(), [], "the network threads that made a read which may wait")
 
 
