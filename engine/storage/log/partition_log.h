@@ -94,8 +94,8 @@ struct ReadResult {
   // Whole batches, the first of which holds the asked offset; size 0: none.
   FileSlice slice;
   RecentBytes recent;  // of the slice's file
-  // The offset after the slice's last record. With an empty slice: the requested offset, or the
-  // reader's bound when no batch is left below that bound.
+  // The offset after the slice's last record, or a later one up to the next record's. With an empty
+  // slice: the requested offset, or the reader's bound when no batch is left below that bound.
   int64_t next_offset = -1;
   // The slice ends where its segment ends: no read can add to it.
   bool reached_segment_end = false;

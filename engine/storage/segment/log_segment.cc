@@ -372,7 +372,7 @@ absl::StatusOr<int64_t> LogSegment::EndOfBatchesBefore(int64_t from, int64_t lim
                             ? from
                             : std::max(from, offset_index_.LookupPosition(limit).position);
   absl::StatusOr<OffsetPosition> end = walk_from(start);
-  // After an error the index may be damaged; the log need not be.
+  // The entry may be damaged, or may name a message that does not tell its first offset.
   if (start > from && (!end.ok() || end->position == 0)) end = walk_from(from);
   GYRE_RETURN_IF_ERROR(end.status());
   if (end->position <= from) return from;

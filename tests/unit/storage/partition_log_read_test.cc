@@ -143,7 +143,7 @@ TEST(PartitionLogTest, AProcessorLeavesALongWalkToAHandler) {
   EXPECT_FALSE(ReadOnProcessor(f, offset, 2 << 20).has_value());
 }
 
-TEST(PartitionLogTest, ADamagedIndexDoesNotCutTheFirstBatchOfAReaderInOrder) {
+TEST(PartitionLogTest, AReaderInOrderRefusesAnIndexEntryWithoutALaterBatch) {
   LogFixture f;
   f.Create();
   const std::string bytes = MakeBatch("a", 1, 20'000);

@@ -27,7 +27,7 @@ constexpr int16_t kFirstVersionWithRack = 11;
 constexpr int16_t kFirstVersionWithLeaderHints = 16;
 // Reading more would hold up the processor's other connections for too long.
 constexpr size_t kMaxInlinePartitionCount = 512;
-// More partitions that lag may need a preload, and make the hand-over a small part of the cost.
+// With more lagging partitions a preload may be due, and the hand-over is a small part of the cost.
 constexpr size_t kMaxInlineLaggingCount = kMinPreloadCount - 1;
 // The half of a waiting item's bytes that its PartitionState leaves.
 constexpr int64_t kSessionBytesPerItem = 256;
@@ -437,7 +437,7 @@ bool FetchOperation::TryComplete() {
   if (context_.abandoned()) return MayBlock() ? ForceComplete() : RetryOnHandler();
   // Most wake-ups are for one of many partitions; the reads are not free.
   const bool has_changed = session_ != nullptr ? TakeSessionChanges() : HasNewData();
-  if (has_changed || (needs_read_ && MayBlock())) ReadAll();
+  if (needs_read_ ? MayBlock() : has_changed) ReadAll();
   if (needs_read_) return RetryOnHandler();
   // A fetch whose first read needed a handler learns only now that it must wait.
   return (MustAnswer() || (MayBlock() && !TryWait())) && ForceComplete();

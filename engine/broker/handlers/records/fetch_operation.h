@@ -117,7 +117,7 @@ class FetchOperation final : public DelayedOperation {
   bool MayRead(const TopicState& topic) const;
   // Sets `state.partition`, or else `state.why_missing`.
   void FindPartition(const TopicState& topic, PartitionState& state) const;
-  // Sets needs_read_ to whether the thread must not block and the read would have to.
+  // Sets needs_read_ to whether the thread must not block, and leaves the read to a handler.
   void ReadAll();
   void ReadEach();
   Offset VisibleEndOf(const Partition& partition) const;

@@ -306,6 +306,22 @@ TEST_F(LaggingFetchTest, HandlersServeAConsumerThatLagsInThreePartitions) {
   EXPECT_EQ(FetchNext({0, 1, 2}), "both");
 }
 
+TEST_F(LaggingFetchTest, AProcessorThatGivesUpLeavesOtherReadersTheirPlaces) {
+  const auto batch_bytes = static_cast<int32_t>(MakeBatch("x").size());
+  const PartitionLog& log = broker->replicas().Find("t", 0)->log();
+  FetchNext({0, 1, 2});
+  const int64_t other_offset = log.Read(10, batch_bytes, INT64_MAX, true).next_offset;
+  proto::FetchRequest request = {.min_bytes = 1};
+  for (const int32_t partition : {0, 1, 2, 2}) {
+    auto& topic = request.topics.emplace_back(Wanting(partition, offset_));
+    topic.partitions[0].partition_max_bytes = batch_bytes;
+  }
+  const auto exchange = StartOnProcessor(FrameOf(request, kById));
+  Pump();
+  EXPECT_TRUE(exchange->answered());
+  EXPECT_FALSE(log.Read(other_offset, batch_bytes, INT64_MAX, true).had_to_search);
+}
+
 TEST_F(IncrementalFetchTest, ADivergedLogIsNews) {
   Append(0);
   Fetch(Next({0}));
