@@ -1,4 +1,5 @@
-"""A small produce to a quiet broker, and the fetch that waits for it, need no thread but their network threads."""
+"""A small produce to a quiet broker, and the fetch that waits for it, need no thread but their network threads.
+A large produce needs a handler only for its append."""
 import concurrent.futures
 import contextlib
 import gzip
@@ -66,6 +67,30 @@ def a_consumer_without_a_fetch_session_wakes_no_handler(binary, scratch):
         await_room(server)
         # Periodic work wakes handlers too, and a busy machine makes the network thread pause.
         calls.wait_until(is_relayed_without_a_handler, "a record that reaches the consumer without a handler")
+
+
+def a_handler_that_has_appended_a_large_batch_does_not_wake_for_its_answer(binary, scratch):
+    def is_answered_without_a_handler():
+        syncs.hold("gyre-file")
+        answer = client.begin("Produce", 9, **produce_fields("t", large) | dict(acks=-1))
+        syncs.await_held()
+        before = await_sleeping_handlers()
+        syncs.release()
+        check_equal(results_of(answer())[0][0], 0, "produce")
+        return await_sleeping_handlers() == before
+
+    def await_sleeping_handlers():
+        counts = [None]
+        calls.wait_until(lambda: counts.append(handler_schedules(server)) or counts[-1] == counts[-2], "idle handlers")
+        return counts[-1]
+
+    large = wire.batch([(None, bytes(500_000))])
+    # On epoll the sync is a system call, which the test can hold.
+    server = Gyred(binary, os.path.join(scratch, "large-answer"), ["--io_backend=epoll", "--log_wal=false"])
+    with watching(server, "fdatasync") as syncs, Client(server.port) as client:
+        calls.create_topic(client, "t")
+        # Periodic work wakes handlers too.
+        calls.wait_until(is_answered_without_a_handler, "an answer without a handler")
 
 
 def requests_that_arrive_together_share_a_write(binary, scratch):
@@ -282,4 +307,5 @@ ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_g
        a_handler_compresses_a_plain_batch_for_its_topic, a_network_thread_checks_each_gzip_batch_by_its_own_records,
        a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order,
        a_network_thread_appends_a_request_of_32_full_batches_but_no_larger_one,
-       a_request_of_one_full_batch_is_not_copied]
+       a_request_of_one_full_batch_is_not_copied,
+       a_handler_that_has_appended_a_large_batch_does_not_wake_for_its_answer]

@@ -142,6 +142,41 @@ TEST_F(InlineProducesTest, TheProcessorAnswersAProduceWhoseBatchHasBecomeDurable
   EXPECT_TRUE(waiting->answered());
 }
 
+TEST_F(InlineProducesTest, TheProcessorAnswersAHandlersProduceIfTheAnswerIsShort) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
+  processor_lane.Open();
+  const auto is_answered_by_processor = [&](const proto::ProduceRequest& request) {
+    file_io.set_immediate(false);
+    const auto waiting = Send(request, 9);
+    EXPECT_FALSE(waiting->answered());
+    file_io.set_immediate(true);
+    file_io.RunAll();
+    processor_lane.RunPosted();
+    const bool is_answered = waiting->answered();
+    Pump();
+    EXPECT_TRUE(waiting->answered());
+    return is_answered;
+  };
+  const std::string batch = MakeBatch("x");
+  const proto::ProduceRequest plain = MakeProduce("t", batch);
+  EXPECT_TRUE(is_answered_by_processor(plain));
+
+  proto::ProduceRequest wide = plain;
+  auto& partitions = wide.topic_data[0].partition_data;
+  partitions.resize(64, {.records = absl::string_view(batch)});
+  EXPECT_TRUE(is_answered_by_processor(wide));
+  partitions.resize(65, {.records = absl::string_view(batch)});
+  EXPECT_FALSE(is_answered_by_processor(wide));
+
+  proto::ProduceRequest refused = plain;
+  refused.topic_data[0].partition_data.push_back({.records = absl::string_view("no batch")});
+  EXPECT_FALSE(is_answered_by_processor(refused));
+
+  proto::ProduceRequest padded = plain;
+  padded.topic_data.emplace_back().name = "without partitions";
+  EXPECT_FALSE(is_answered_by_processor(padded));
+}
+
 TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
   constexpr int64_t kStall = 10 * StallGuard::kStallNs;
   constexpr int64_t kPauseEnd =

@@ -239,8 +239,19 @@ void ProduceOperation::AwaitCommit() {
   if (keys.size() > kMaxSmallPartitionCount && !services_.replicas.is_standalone()) {
     context_.TryWait(topics_.size() + keys.size(), /*wait_ms=*/0);
   }
-  CheckInline(context_.inline_lane());
+  // By the commit the handlers may all sleep, and the processor must wake for the answer anyway.
+  if (context_.starts_on_processor() || IsAnswerShort(keys.size())) {
+    CheckInline(context_.request()->inline_lane());
+  }
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
+}
+
+bool ProduceOperation::IsAnswerShort(size_t waiting_count) const {
+  // The answer repeats the name of a topic without partitions, however long that name is, and a
+  // refusal may have a message for each record.
+  const auto is_empty = [](const TopicState& topic) { return topic.partitions.empty(); };
+  return waiting_count <= kMaxSmallPartitionCount && std::ranges::none_of(topics_, is_empty) &&
+         !HasError();
 }
 
 bool ProduceOperation::TryDecide(PartitionState& state) {

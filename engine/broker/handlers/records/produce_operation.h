@@ -14,6 +14,7 @@
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -84,6 +85,7 @@ class ProduceOperation final : public DelayedOperation {
   void AfterAppends();
   void CountAppend(const PartitionState& state) const;
   void AwaitCommit();
+  bool IsAnswerShort(size_t waiting_count) const;
   // True when the partition's outcome is known.
   static bool TryDecide(PartitionState& state);
   void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
