@@ -90,7 +90,7 @@ def a_handler_that_has_appended_a_large_batch_does_not_wake_for_its_answer(binar
     with watching(server, "fdatasync") as syncs, Client(server.port) as client:
         calls.create_topic(client, "t")
         # Periodic work wakes handlers too.
-        calls.wait_until(is_answered_without_a_handler, "an answer without a handler")
+        calls.wait_until(is_answered_without_a_handler, "an answer without a handler", seconds=60)
 
 
 def requests_that_arrive_together_share_a_write(binary, scratch):

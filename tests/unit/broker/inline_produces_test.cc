@@ -142,7 +142,7 @@ TEST_F(InlineProducesTest, TheProcessorAnswersAProduceWhoseBatchHasBecomeDurable
   EXPECT_TRUE(waiting->answered());
 }
 
-TEST_F(InlineProducesTest, TheProcessorAnswersAHandlersProduceIfTheAnswerIsShort) {
+TEST_F(InlineProducesTest, TheProcessorAnswersALargeProduceIfTheAnswerIsShort) {
   ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
   processor_lane.Open();
   const auto is_answered_by_processor = [&](const proto::ProduceRequest& request) {
@@ -157,7 +157,10 @@ TEST_F(InlineProducesTest, TheProcessorAnswersAHandlersProduceIfTheAnswerIsShort
     EXPECT_TRUE(waiting->answered());
     return is_answered;
   };
-  const std::string batch = MakeBatch("x");
+  const std::string small_batch = MakeBatch("x");
+  EXPECT_FALSE(is_answered_by_processor(MakeProduce("t", small_batch)));
+
+  const std::string batch = MakeBatch(std::string(20'000, 'x'));
   const proto::ProduceRequest plain = MakeProduce("t", batch);
   EXPECT_TRUE(is_answered_by_processor(plain));
 

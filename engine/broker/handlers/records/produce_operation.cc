@@ -23,6 +23,7 @@ namespace gyre {
 namespace {
 
 constexpr int64_t kNoOffset = -1;
+// Up to this count, a waiting request takes little memory, and its answer little time.
 constexpr size_t kMaxSmallPartitionCount = 64;
 constexpr int64_t kLeastWaitMs = 1000;
 constexpr int16_t kFirstProduceVersionWithHints = 10;
@@ -213,9 +214,25 @@ void ProduceOperation::AfterAppends() {
       std::string().swap(state.append.rewritten);
     }
   }
+  // The context tells the lane only for a request that started on the processor.
+  if (acks_ == kAcksAll && MayCompleteInline()) CheckInline(context_.request()->inline_lane());
   context_.ReleaseFrame();
   if (acks_ == kAcksAll) return AwaitCommit();
   Answer();
+}
+
+bool ProduceOperation::MayCompleteInline() const {
+  if (context_.starts_on_processor()) return true;
+  // A small request usually went to a handler in order to relieve its processor.
+  if (context_.body().size() <= AppendRequest::kMaxUnblockedBytes) return false;
+  // The answer must be short. It repeats the name of a topic without partitions, however long that
+  // name is, and may have a message for each record of a refused batch.
+  size_t partition_count = 0;
+  for (const TopicState& topic : topics_) {
+    if (topic.partitions.empty()) return false;
+    partition_count += topic.partitions.size();
+  }
+  return partition_count <= kMaxSmallPartitionCount && !HasError();
 }
 
 void ProduceOperation::CountAppend(const PartitionState& state) const {
@@ -239,19 +256,7 @@ void ProduceOperation::AwaitCommit() {
   if (keys.size() > kMaxSmallPartitionCount && !services_.replicas.is_standalone()) {
     context_.TryWait(topics_.size() + keys.size(), /*wait_ms=*/0);
   }
-  // By the commit the handlers may all sleep, and the processor must wake for the answer anyway.
-  if (context_.starts_on_processor() || IsAnswerShort(keys.size())) {
-    CheckInline(context_.request()->inline_lane());
-  }
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
-}
-
-bool ProduceOperation::IsAnswerShort(size_t waiting_count) const {
-  // The answer repeats the name of a topic without partitions, however long that name is, and a
-  // refusal may have a message for each record.
-  const auto is_empty = [](const TopicState& topic) { return topic.partitions.empty(); };
-  return waiting_count <= kMaxSmallPartitionCount && std::ranges::none_of(topics_, is_empty) &&
-         !HasError();
 }
 
 bool ProduceOperation::TryDecide(PartitionState& state) {

@@ -14,7 +14,6 @@
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_
 
 #include <atomic>
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -83,9 +82,10 @@ class ProduceOperation final : public DelayedOperation {
   static void OnAppended(AppendRequest* append);
   void FinishAppend();
   void AfterAppends();
+  // Whether the processor may check and answer the request. Precondition: the frame is held.
+  bool MayCompleteInline() const;
   void CountAppend(const PartitionState& state) const;
   void AwaitCommit();
-  bool IsAnswerShort(size_t waiting_count) const;
   // True when the partition's outcome is known.
   static bool TryDecide(PartitionState& state);
   void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
