@@ -1,5 +1,5 @@
 // Where delayed operations wait. Events name a key; every operation that
-// watches it is asked to look again, on a handler thread. Kafka's purgatory in
+// watches it is asked to look again, on a handler or a processor. Kafka's purgatory in
 // its rules, with two differences: a completed operation leaves all its lists
 // at once (there is nothing to purge), and whoever reports an event only posts
 // (an event may be reported under a partition or group lock, or from the
