@@ -47,6 +47,17 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "file_closer",
+    srcs = ["file_closer.cc"],
+    hdrs = ["file_closer.h"],
+    deps = [
+        "//engine/base:unique_fd",
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "write_plug",
     srcs = ["write_plug.cc"],
     hdrs = ["write_plug.h"],
@@ -97,6 +108,7 @@ gyre_cc_library(
     deps = [
         ":direct_descriptor",
         ":file",
+        ":file_closer",
         ":file_error",
         ":page_cache",
         ":residency_map",

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "engine/concurrent/blocking.h"
+#include "engine/fs/file_closer.h"
 #include "engine/fs/file_error.h"
 #include "engine/fs/page_cache.h"
 #include "glog/logging.h"
@@ -91,7 +92,12 @@ PosixFile::PosixFile(int fd, std::string path, ResidencyProbe* probe,
       probe_(probe),
       direct_(direct_count) {}
 
-PosixFile::~PosixFile() { close(fd_); }
+PosixFile::~PosixFile() {
+  // These two hold the file too, and must not be the last to do so.
+  direct_.Close();
+  residency_.Unmap();
+  CloseFile(UniqueFd(fd_));
+}
 
 IoResult PosixFile::ReadAt(int64_t position, void* to, size_t size_bytes) const {
   ssize_t ret;

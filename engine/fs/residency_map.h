@@ -33,13 +33,14 @@ class ResidencyMap {
   // The count of bytes from `position` on, up to `size_bytes` and kMaxBytes, that lie before the
   // first missing page of the file `fd`. No value: the caller must find out in another way.
   std::optional<size_t> ResidentBytes(int fd, int64_t position, size_t size_bytes);
+  // No other call may run meanwhile, or follow.
+  void Unmap();
 
  private:
   enum class State : uint8_t { kUnmapped, kMapping, kMapped, kUseless };
 
   void Review(int fd);
   bool TryMap(int fd);
-  void Unmap();
   bool KernelTellsTheTruth() const;
 
   // Relaxed, and threads may lose each other's counts.

@@ -259,6 +259,7 @@ gyre_cc_library(
         "//engine/base:io_result",
         "//engine/concurrent:mpsc_queue",
         "//engine/concurrent:thread_runner",
+        "//engine/fs:file_closer",
         "//engine/fs:file_io",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "engine/fs/file_closer.h"
 #include "engine/uring/inline_writer.h"
 #include "glog/logging.h"
 
@@ -40,12 +41,14 @@ void FileRing::Submit(FileOperation* operation) {
 void FileRing::OnThreadStart() {
   const absl::Status attached = ring_->Attach();
   CHECK(attached.ok()) << attached;
+  SetFreesFilesInBackground(true);
 }
 
 void FileRing::OnThreadStop() {
   // Submitters wait for their answers; a sync that is under way is not ours to
   // abandon.
   while (SubmitQueued() || in_flight() > 0 || !queue_.Empty()) Reap(in_flight() > 0 ? -1 : 0);
+  SetFreesFilesInBackground(false);
 }
 
 bool FileRing::RunOnce(int64_t now_ns) {

@@ -20,9 +20,9 @@ from harness import Skip
 
 NUMBERS = {
     "x86_64": {"seccomp": 317, "fsync": 74, "fdatasync": 75, "statfs": 137, "pread64": 17, "pwritev": 296,
-               "sync_file_range": 277, "fadvise64": 221, "ftruncate": 77, "pwritev2": 328, "msync": 26},
+               "sync_file_range": 277, "fadvise64": 221, "ftruncate": 77, "pwritev2": 328, "msync": 26, "prctl": 157},
     "aarch64": {"seccomp": 277, "fsync": 82, "fdatasync": 83, "statfs": 43, "pread64": 67, "pwritev": 70,
-                "sync_file_range": 84, "fadvise64": 223, "ftruncate": 46, "pwritev2": 287, "msync": 227},
+                "sync_file_range": 84, "fadvise64": 223, "ftruncate": 46, "pwritev2": 287, "msync": 227, "prctl": 167},
 }
 LOAD_NUMBER, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
 ALLOW, NOTIFY = 0x7FFF0000, 0x7FC00000

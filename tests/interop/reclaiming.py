@@ -3,6 +3,7 @@ import contextlib
 import mmap
 import os
 import shutil
+import socket
 from pathlib import Path
 
 import calls
@@ -128,6 +129,36 @@ def a_disk_that_is_short_of_space_gets_it_back_at_once(binary, scratch):
         check_equal(steps(truncations), 0, "steps")
 
 
+def no_network_thread_frees_a_file_although_space_is_short(binary, scratch):
+    with small_volume(scratch, "nodiscard") as volume:
+        server = volume.broker(binary, "--log_io=buffered", "--num_network_threads=1")
+        with watching(server, "prctl") as namings, Client(server.port) as client, Client(server.port) as consumer:
+            fill(client, "old")
+            leave_free(volume, shutil.disk_usage(volume.outside("")).total // 12)
+            consumer.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
+            wanted = dict(partition=0, fetch_offset=0, partition_max_bytes=TOPIC_BYTES)
+            answer = consumer.begin("Fetch", 11, max_bytes=TOPIC_BYTES, topics=[dict(topic="old", partitions=[wanted])])
+            consumer.socket.recv(1, socket.MSG_PEEK)
+            check_equal(client.delete_topic("old"), 0, "the error of DeleteTopics")
+            # A new thread has the name of its creator, and names itself before its work.
+            namings.hold("processor")
+            check_equal(len(answer()["responses"][0]["partitions"][0]["records"]), TOPIC_BYTES, "the fetched bytes")
+            namings.await_held()
+            client.api_versions()
+            check(volume.free_bytes() < TOPIC_BYTES, "the file was freed without the new thread")
+            namings.release()
+            calls.wait_until(lambda: volume.free_bytes() > TOPIC_BYTES, "the space")
+            calls.wait_until(lambda: not thread_directories(server, "gyre-close"), "the thread to end")
+
+
+def a_deletion_on_a_full_volume_has_made_room_when_it_is_answered(binary, scratch):
+    with broker_on(binary, scratch, "nodiscard") as (volume, _, client, _):
+        fill(client, "old", 4 * BATCHES)
+        volume.take_blocks()
+        check_equal(client.delete_topic("old"), 0, "the error of DeleteTopics")
+        check_equal(client.create_topic("new"), 0, "the error of CreateTopics")
+
+
 def a_move_counts_on_the_space_of_removed_files(binary, scratch):
     first = Path(scratch, "reclaiming-first").resolve()
     with broker_on(binary, scratch, "discard", first=first) as (volume, server, client, _):
@@ -167,4 +198,5 @@ ALL = [a_deleted_topic_is_freed_in_steps_while_the_broker_serves, retention_free
        a_start_frees_the_files_of_deleted_segments_in_steps,
        a_backup_that_reads_or_links_a_removed_segment_gets_all_of_it, without_discard_no_file_is_truncated,
        a_disk_that_is_short_of_space_gets_it_back_at_once, a_move_counts_on_the_space_of_removed_files,
-       the_thread_has_the_priority_of_the_cleaner]
+       no_network_thread_frees_a_file_although_space_is_short,
+       a_deletion_on_a_full_volume_has_made_room_when_it_is_answered, the_thread_has_the_priority_of_the_cleaner]

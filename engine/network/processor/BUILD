@@ -133,6 +133,7 @@ gyre_cc_library(
         ":turn",
         "//engine/base:thread_owner",
         "//engine/concurrent:thread_runner",
+        "//engine/fs:file_closer",
         "//engine/fs:write_plug",
         "//engine/memory:large_ranges",
         "//engine/memory:slab_pool",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/fs/file_closer.h"
 #include "engine/network/connection/response_sender.h"
 #include "engine/network/request/login.h"
 #include "engine/network/request/request_run.h"
@@ -122,6 +123,7 @@ void Processor::Order(ControlMailbox::Posted orders) {
 void Processor::OnThreadStart() {
   owner_.Bind();
   owner_.Assert();
+  SetFreesFilesInBackground(true);
   if (push_sender_ != nullptr) push_sender_->Start([this] { seat_.WakeIfParked(); });
   start_status_ = ring_->Attach();
   if (start_status_.ok()) start_status_ = ring_->MakeSendsNonBlocking();
@@ -152,6 +154,7 @@ void Processor::OnThreadStop() {
   responder_.Stop();
   stopped_ = true;
   thread_.turn_began_ns.store(NetworkThread::kNoTurn, std::memory_order_relaxed);
+  SetFreesFilesInBackground(false);
   owner_.Unbind();
 }
 

@@ -9,6 +9,14 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "file_closer_test",
+    deps = [
+        "//engine/base:unique_fd",
+        "//engine/fs:file_closer",
+    ],
+)
+
+gyre_cc_test(
     name = "write_plug_test",
     deps = [
         "//engine/base:manual_clock",
