@@ -14,7 +14,7 @@ namespace gyre {
 // CloseFile returns.
 void SetFreesFilesInBackground(bool value);
 
-// The caller closes the file after all if the system refuses a thread.
+// If the system refuses a new thread, the calling thread frees the file whatever its setting.
 void CloseFile(UniqueFd fd);
 
 }  // namespace gyre

@@ -22,6 +22,8 @@ absl::StatusOr<std::unique_ptr<NodeThreads>> NodeThreads::Make(const BrokerAssem
     client.broker_security = options.broker_security;
     client.metrics = &metrics;
     if (i > 0) client.connector = NodeClientOptions::kForRecords;
+    // A report of the in-sync replicas may hold a deleted partition last, beside the heartbeats.
+    client.frees_files_in_background = i == 0;
     threads->clients_.push_back(std::make_unique<NodeClient>(std::move(client)));
   }
   return threads;

@@ -64,6 +64,7 @@ gyre_cc_library(
         "//engine/client:host_names",
         "//engine/concurrent:mutex",
         "//engine/concurrent:thread_runner",
+        "//engine/fs:file_closer",
         "//engine/network:connector",
         "//engine/network:frame_decoder",
         "//engine/uring:ring",

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/broker/nodes/node_connection.h"
+#include "engine/fs/file_closer.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -50,6 +51,7 @@ void NodeClient::PostAfter(int64_t delay_ms, Task task) {
 }
 
 void NodeClient::OnThreadStart() {
+  SetFreesFilesInBackground(options_.frees_files_in_background);
   const absl::Status attached = connector_->Attach();
   CHECK(attached.ok()) << attached;
 }
@@ -59,6 +61,7 @@ void NodeClient::OnThreadStop() {
   delayed_.clear();
   for (const auto& link : std::exchange(links_, {})) link->Shut();
   connector_.reset();
+  SetFreesFilesInBackground(false);
 }
 
 void NodeClient::CheckInvariants() const {

@@ -39,6 +39,8 @@ struct NodeClientOptions {
   NodeMetrics* metrics = nullptr;
   ConnectorOptions connector = {
       .receive_buffer_bytes = 16 << 10, .receive_buffer_count = 16, .kept_frame_bytes = 64 << 10};
+  // For a thread that must not block; see fs/file_closer.h.
+  bool frees_files_in_background = false;
 };
 
 class NodeClient final : public NodeThread,
