@@ -214,8 +214,12 @@ void ProduceOperation::AfterAppends() {
       std::string().swap(state.append.rewritten);
     }
   }
-  // The context tells the lane only for a request that started on the processor.
-  if (acks_ == kAcksAll && MayCompleteInline()) CheckInline(context_.request()->inline_lane());
+  if (acks_ == kAcksAll && MayCompleteInline()) {
+    // A processor allocates nothing for a handler's request.
+    if (!context_.starts_on_processor()) SizeResponse();
+    // The context tells the lane only for a request that started on the processor.
+    CheckInline(context_.request()->inline_lane());
+  }
   context_.ReleaseFrame();
   if (acks_ == kAcksAll) return AwaitCommit();
   Answer();
@@ -320,6 +324,13 @@ void ProduceOperation::MaybeTellLeader(const TopicState& topic, const PartitionS
   hints.TellAddress(leader.id, response.node_endpoints);
 }
 
+void ProduceOperation::SizeResponse() {
+  response_.responses.resize(topics_.size());
+  for (size_t t = 0; t < topics_.size(); ++t) {
+    response_.responses[t].partition_responses.resize(topics_[t].partitions.size());
+  }
+}
+
 void ProduceOperation::Answer() {
   DCHECK_EQ(unfinished_appends_.load(std::memory_order_relaxed), 0);
   if (acks_ == kAcksNone) {
@@ -329,13 +340,12 @@ void ProduceOperation::Answer() {
     return context_.Close("a produce request with acks=0 failed");
   }
   LeaderHints hints(services_, context_);
-  proto::ProduceResponse response;
-  response.responses.resize(topics_.size());
+  SizeResponse();
+  proto::ProduceResponse response = std::move(response_);
   for (size_t t = 0; t < topics_.size(); ++t) {
     auto& topic = response.responses[t];
     topic.name = topics_[t].name;
     topic.topic_id = topics_[t].id;
-    topic.partition_responses.resize(topics_[t].partitions.size());
     for (size_t p = 0; p < topic.partition_responses.size(); ++p) {
       const PartitionState& state = topics_[t].partitions[p];
       const AppendRequest& append = state.append;

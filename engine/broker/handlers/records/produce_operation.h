@@ -91,6 +91,8 @@ class ProduceOperation final : public DelayedOperation {
   void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
                        proto::ProduceResponse::Partition& partition,
                        proto::ProduceResponse& response) const;
+  // Makes the arrays of response_, unless they exist.
+  void SizeResponse();
   void Answer();
   bool HasError() const;
   void CountErrors() const;
@@ -99,6 +101,7 @@ class ProduceOperation final : public DelayedOperation {
   RequestContext context_;
   const int16_t acks_;
   std::vector<TopicState> topics_;
+  proto::ProduceResponse response_;  // Answer fills it.
   // Unfinished appends, plus one for the starter. The thread that reaches zero continues the
   // request; acq_rel lets that thread see every append's outcome.
   std::atomic<int32_t> unfinished_appends_{1};
