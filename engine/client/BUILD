@@ -14,7 +14,9 @@ gyre_cc_library(
     hdrs = ["host_names.h"],
     deps = [
         "//engine/base:clock",
+        "//engine/base:status_macros",
         "//engine/concurrent:mutex",
+        "//engine/concurrent:thread",
         "//engine/network:endpoint",
         "//tools/third_party:absl",
     ],

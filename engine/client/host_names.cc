@@ -6,13 +6,13 @@
 #include <cstring>
 #include <map>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/concurrent/thread.h"
 
 namespace gyre {
 namespace {
@@ -78,8 +78,7 @@ HostNames::Known::Host HostNames::Known::Ask(const std::shared_ptr<Known>& known
   const int64_t now_ns = Clock::Real().NowNs();
   const bool fresh = entry.address.has_value() && now_ns - entry.looked_up_ns < kFreshNs;
   if (entry.under_way || fresh) return entry;
-  entry.under_way = true;
-  std::thread([known, host] {
+  absl::StatusOr<Thread> thread = Thread::Start([known, host] {
     absl::StatusOr<SocketAddress> found = known->look_up(host);
     MutexLock end(known->mutex);
     Host& looked_up = known->hosts[host];
@@ -88,7 +87,14 @@ HostNames::Known::Host HostNames::Known::Ask(const std::shared_ptr<Known>& known
     looked_up.looked_up_ns = Clock::Real().NowNs();
     if (found.ok()) looked_up.address = *std::move(found);
     known->changed.NotifyAll();
-  }).detach();
+  });
+  if (thread.ok()) {
+    thread->Detach();
+    entry.under_way = true;
+  } else {
+    entry.failure = absl::UnavailableError(
+        absl::StrCat("\"", host, "\": no thread for the look-up: ", thread.status().message()));
+  }
   return entry;
 }
 

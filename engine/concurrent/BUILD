@@ -75,13 +75,22 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "thread",
+    srcs = ["thread.cc"],
+    hdrs = ["thread.h"],
+    linkopts = ["-lpthread"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
     name = "thread_runner",
     srcs = ["thread_runner.cc"],
     hdrs = ["thread_runner.h"],
-    linkopts = ["-lpthread"],
     deps = [
         ":event_count",
+        ":thread",
         "//engine/base:clock",
+        "//engine/base:status_macros",
         "//engine/base:time_share",
         "//tools/third_party:absl",
     ],

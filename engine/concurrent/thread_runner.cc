@@ -1,9 +1,11 @@
 #include "engine/concurrent/thread_runner.h"
 
-#include <cstring>
+#include <pthread.h>
+
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
 
 namespace gyre {
 
@@ -20,21 +22,11 @@ ThreadRunner::ThreadRunner(std::string name, ThreadBody& body, ThreadWaiter& wai
 ThreadRunner::~ThreadRunner() { Stop(); }
 
 absl::Status ThreadRunner::Start() {
-  // Not std::thread, which throws where this answers.
-  const auto run = [](void* self) -> void* {
-    auto* const runner = static_cast<ThreadRunner*>(self);
-    pthread_setname_np(pthread_self(), runner->name_.substr(0, 15).c_str());
-    runner->Loop();
-    return nullptr;
+  const auto run = [this] {
+    pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
+    Loop();
   };
-  const int error = pthread_create(&thread_, nullptr, run, this);
-  if (error != 0) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("no thread for ", name_, ": ", std::strerror(error),
-                     "; allow more (ulimit -u, the container's pids limit, systemd's TasksMax), or "
-                     "room for its stack (ulimit -v, ulimit -d)"));
-  }
-  running_ = true;
+  GYRE_ASSIGN_OR_RETURN(thread_, Thread::Start(run), absl::StrCat("no thread for ", name_));
   return absl::OkStatus();
 }
 
@@ -48,9 +40,7 @@ void ThreadRunner::RequestStop() {
   }
 }
 
-void ThreadRunner::Join() {
-  if (std::exchange(running_, false)) pthread_join(thread_, nullptr);
-}
+void ThreadRunner::Join() { thread_.Join(); }
 
 void ThreadRunner::Loop() {
   here_ = this;

@@ -7,8 +7,6 @@
 #ifndef GYRE_ENGINE_CONCURRENT_THREAD_RUNNER_H_
 #define GYRE_ENGINE_CONCURRENT_THREAD_RUNNER_H_
 
-#include <pthread.h>
-
 #include <atomic>
 #include <cstdint>
 #include <string>
@@ -17,6 +15,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/time_share.h"
 #include "engine/concurrent/event_count.h"
+#include "engine/concurrent/thread.h"
 
 namespace gyre {
 
@@ -75,7 +74,7 @@ class ThreadRunner {
   }
 
   const std::string& name() const { return name_; }
-  bool running() const { return running_; }
+  bool running() const { return thread_.joinable(); }
   // Whether the caller runs on it. Any thread.
   bool runs_here() const { return here_ == this; }
   // How long it slept on its event count, in all; any thread. One that parks in a waiter
@@ -94,8 +93,7 @@ class ThreadRunner {
   const Clock& clock_;
   std::atomic<bool> stop_requested_{false};
   TimeShare idle_;
-  pthread_t thread_{};
-  bool running_ = false;
+  Thread thread_;
 };
 
 }  // namespace gyre

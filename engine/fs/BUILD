@@ -53,6 +53,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:unique_fd",
         "//engine/concurrent:mutex",
+        "//engine/concurrent:thread",
         "//tools/third_party:absl",
     ],
 )

@@ -9,6 +9,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/concurrent/thread.h"
 
 namespace gyre {
 namespace {
@@ -32,17 +33,14 @@ class BackgroundCloser {
 
  private:
   bool TryStartThread() {
-    const auto run = [](void* self) -> void* {
+    absl::StatusOr<Thread> thread = Thread::Start([this] {
       pthread_setname_np(pthread_self(), "gyre-close");
       // Each result closes its files, outside the lock.
-      while (!static_cast<BackgroundCloser*>(self)->TakeOrEnd().empty()) {
+      while (!TakeOrEnd().empty()) {
       }
-      return nullptr;
-    };
-    pthread_t thread;
-    if (pthread_create(&thread, nullptr, run, this) != 0) return false;
-    pthread_detach(thread);
-    return true;
+    });
+    if (thread.ok()) thread->Detach();
+    return thread.ok();
   }
 
   std::vector<UniqueFd> TakeOrEnd() ABSL_LOCKS_EXCLUDED(mutex_) {

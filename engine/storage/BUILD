@@ -79,7 +79,10 @@ gyre_cc_library(
     name = "parallel_for",
     srcs = ["parallel_for.cc"],
     hdrs = ["parallel_for.h"],
-    deps = ["//tools/third_party:absl"],
+    deps = [
+        "//engine/concurrent:thread",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(

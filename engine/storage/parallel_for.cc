@@ -1,15 +1,16 @@
 #include "engine/storage/parallel_for.h"
 
-#include <pthread.h>
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/concurrent/thread.h"
 
 namespace gyre {
 namespace {
@@ -20,9 +21,6 @@ constexpr absl::Duration kMinSample = absl::Milliseconds(20);
 class Job {
  public:
   Job(size_t count, absl::FunctionRef<void(size_t)> work) : count_(count), work_(work) {}
-  ~Job() {
-    for (const pthread_t thread : threads_) pthread_join(thread, nullptr);
-  }
 
   // False when no index is left.
   bool TryRunNext() {
@@ -39,24 +37,22 @@ class Job {
 
   void AddThreads(int count) {
     for (int i = 0; i < count; ++i) {
-      // Unlike std::thread, pthread_create reports a failure; the other threads then do more.
-      pthread_t thread;
-      if (pthread_create(&thread, nullptr, &Run, this) != 0) return;
-      threads_.push_back(thread);
+      absl::StatusOr<Thread> thread = Thread::Start([this] { RunAll(); });
+      if (!thread.ok()) return;  // The other threads then do more.
+      threads_.push_back(*std::move(thread));
     }
   }
 
-  static void* Run(void* job) {
-    while (static_cast<Job*>(job)->TryRunNext()) {
+  void RunAll() {
+    while (TryRunNext()) {
     }
-    return nullptr;
   }
 
  private:
   const size_t count_;
   const absl::FunctionRef<void(size_t)> work_;
   std::atomic<size_t> next_{0};  // Relaxed: hands out indexes; the joins order the results.
-  std::vector<pthread_t> threads_;
+  std::vector<Thread> threads_;  // last, so that they end before the other members
 };
 
 // One job's part of the threads that all jobs may add. Descriptors and tasks are the process's too.
@@ -129,7 +125,7 @@ void ParallelFor(size_t count, ThreadRange threads, absl::FunctionRef<void(size_
     job.AddThreads(added_count);
     thread_count += added_count;
   }
-  Job::Run(&job);
+  job.RunAll();
 }
 
 }  // namespace gyre

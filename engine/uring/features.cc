@@ -2,7 +2,6 @@
 
 #include <liburing.h>
 #include <netinet/in.h>
-#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -19,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/unique_fd.h"
+#include "engine/concurrent/thread.h"
 #include "engine/uring/kernel_abi.h"
 #include "engine/uring/locked_memory.h"
 #include "engine/uring/setup_error.h"
@@ -439,20 +439,11 @@ absl::StatusOr<Features> ProbeFeatures(FeatureSet hidden) { return ProbeFeatures
 absl::StatusOr<Features> ProbeFeatures(FeatureSet hidden, const ProbeOptions& options) {
   // On a thread that then ends: the kernel takes a closed ring apart later, and tells the
   // thread that used it, whose receive with a timeout fails with EINTR.
-  struct Turn {
-    FeatureSet hidden;
-    ProbeOptions options;
-    absl::StatusOr<Features> features;
-  } turn = {hidden, options, absl::UnknownError("not probed")};
-  const auto run = [](void* argument) -> void* {
-    auto* const probed = static_cast<Turn*>(argument);
-    probed->features = Probe(probed->hidden, probed->options);
-    return nullptr;
-  };
-  pthread_t thread;
-  if (pthread_create(&thread, nullptr, run, &turn) != 0) return Probe(hidden, options);
-  pthread_join(thread, nullptr);
-  return std::move(turn.features);
+  absl::StatusOr<Features> features;
+  absl::StatusOr<Thread> thread = Thread::Start([&] { features = Probe(hidden, options); });
+  if (!thread.ok()) return Probe(hidden, options);
+  thread->Join();
+  return features;
 }
 
 }  // namespace gyre::uring

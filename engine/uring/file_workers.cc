@@ -1,6 +1,7 @@
 #include "engine/uring/file_workers.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -68,7 +69,7 @@ FileWorkers::~FileWorkers() {
     stopping_ = true;
   }
   job_queued_.NotifyAll();
-  for (const pthread_t thread : threads_) pthread_join(thread, nullptr);
+  for (Thread& thread : threads_) thread.Join();
 }
 
 bool FileWorkers::TrySubmit(FileJob job) {
@@ -106,13 +107,8 @@ void FileWorkers::AwaitPipe(int pipe_fd) {
 
 void FileWorkers::MaybeStartThread() {
   if (threads_.size() == max_threads_) return;
-  const auto work = [](void* self) -> void* {
-    static_cast<FileWorkers*>(self)->Work();
-    return nullptr;
-  };
-  // Not std::thread, which throws where this answers.
-  pthread_t thread;
-  if (pthread_create(&thread, nullptr, work, this) == 0) threads_.push_back(thread);
+  absl::StatusOr<Thread> thread = Thread::Start([this] { Work(); });
+  if (thread.ok()) threads_.push_back(*std::move(thread));
 }
 
 void FileWorkers::Work() {

@@ -9,7 +9,6 @@
 #ifndef GYRE_ENGINE_URING_FILE_WORKERS_H_
 #define GYRE_ENGINE_URING_FILE_WORKERS_H_
 
-#include <pthread.h>
 #include <sys/uio.h>
 
 #include <cstddef>
@@ -22,6 +21,7 @@
 #include "absl/container/inlined_vector.h"
 #include "engine/base/fifo.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/concurrent/thread.h"
 #include "engine/fs/file.h"
 #include "engine/uring/completion.h"
 #include "engine/uring/epoll_set.h"
@@ -67,7 +67,7 @@ class FileWorkers {
 
   EpollSet& epoll_;
   const size_t max_threads_;
-  std::vector<pthread_t> threads_;
+  std::vector<Thread> threads_;
 
   Mutex mutex_;
   CondVar job_queued_;

@@ -7,6 +7,7 @@ import collections
 import concurrent.futures
 import contextlib
 import ctypes
+import errno
 import fcntl
 import os
 import platform
@@ -20,15 +21,19 @@ from harness import Skip
 
 NUMBERS = {
     "x86_64": {"seccomp": 317, "fsync": 74, "fdatasync": 75, "statfs": 137, "pread64": 17, "pwritev": 296,
-               "sync_file_range": 277, "fadvise64": 221, "ftruncate": 77, "pwritev2": 328, "msync": 26, "prctl": 157},
+               "sync_file_range": 277, "fadvise64": 221, "ftruncate": 77, "pwritev2": 328, "msync": 26, "prctl": 157,
+               "clone": 56, "clone3": 435},
     "aarch64": {"seccomp": 277, "fsync": 82, "fdatasync": 83, "statfs": 43, "pread64": 67, "pwritev": 70,
-                "sync_file_range": 84, "fadvise64": 223, "ftruncate": 46, "pwritev2": 287, "msync": 227, "prctl": 167},
+                "sync_file_range": 84, "fadvise64": 223, "ftruncate": 46, "pwritev2": 287, "msync": 227, "prctl": 167,
+                "clone": 220, "clone3": 435},
 }
-LOAD_NUMBER, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
+LOAD, JUMP_IF_EQUAL, JUMP_IF_SET, RETURN = 0x20, 0x15, 0x45, 0x06
+NUMBER_OFFSET, FIRST_ARGUMENT_OFFSET, CLONE_THREAD = 0, 16, 0x10000
 ALLOW, NOTIFY = 0x7FFF0000, 0x7FC00000
 PR_SET_NO_NEW_PRIVS, SET_MODE_FILTER, FLAG_NEW_LISTENER, FLAG_CONTINUE = 38, 1, 8, 1
 IOCTL_RECEIVE, IOCTL_SEND = 0xC0502100, 0xC0182101
 NOTIFICATION_BYTES = 80
+THREAD_STARTS = ("clone", "clone3")
 
 
 def filter_this_thread(names):
@@ -36,9 +41,12 @@ def filter_this_thread(names):
     numbers = NUMBERS.get(platform.machine())
     if numbers is None:
         raise Skip("the numbers of system calls on %s are unknown" % platform.machine())
-    steps = [(LOAD_NUMBER, 0, 0, 0)]
+    steps = []
     for name in names:
-        steps += [(JUMP_IF_EQUAL, 0, 1, numbers[name]), (RETURN, 0, 0, NOTIFY)]
+        # Python forks while it holds the lock that the watcher needs.
+        conditions = [(LOAD, 0, 0, FIRST_ARGUMENT_OFFSET), (JUMP_IF_SET, 0, 1, CLONE_THREAD)] if name == "clone" else []
+        steps += [(LOAD, 0, 0, NUMBER_OFFSET), (JUMP_IF_EQUAL, 0, 1 + len(conditions), numbers[name]), *conditions,
+                  (RETURN, 0, 0, NOTIFY)]
     steps.append((RETURN, 0, 0, ALLOW))
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
     program = struct.pack("HP", len(steps), ctypes.addressof(code))
@@ -57,7 +65,7 @@ class HeldCalls:
         self.callers = []  # the thread's name for every call so far
         self._held = queue.Queue()  # (id of the notification, the thread's name, its id)
         self._holding = self._ended = False
-        self._prefix = ""
+        self._prefix, self._refused_prefix = "", None
         self._lock = threading.Lock()
         self._spawner = concurrent.futures.ThreadPoolExecutor(1)
         self._listener = self._spawner.submit(filter_this_thread, names).result()
@@ -88,6 +96,11 @@ class HeldCalls:
         """Holds the calls of the threads whose names have that prefix."""
         with self._lock:
             self._holding, self._prefix = True, prefix
+
+    def refuse(self, prefix):
+        """Fails the calls of the threads whose names have that prefix, as at a limit. None ends that."""
+        with self._lock:
+            self._refused_prefix = prefix
 
     def await_held(self):
         """Waits until a call is held; returns the name of its thread."""
@@ -154,9 +167,10 @@ class HeldCalls:
             while not self._held.empty():
                 self._resume(self._held.get()[0])
 
-    def _resume(self, call_id):
+    def _resume(self, call_id, error=0):
         try:
-            fcntl.ioctl(self._listener, IOCTL_SEND, struct.pack("QqiI", call_id, 0, 0, FLAG_CONTINUE))
+            answer = struct.pack("QqiI", call_id, 0, -error, 0 if error else FLAG_CONTINUE)
+            fcntl.ioctl(self._listener, IOCTL_SEND, answer)
         except FileNotFoundError:
             pass  # A signal has interrupted the call.
 
@@ -176,7 +190,9 @@ class HeldCalls:
                 continue  # The caller was killed meanwhile.
             with self._lock:
                 self.callers.append(caller)
-                if self._holding and caller.startswith(self._prefix):
+                if self._refused_prefix is not None and caller.startswith(self._refused_prefix):
+                    self._resume(call_id, errno.EAGAIN)
+                elif self._holding and caller.startswith(self._prefix):
                     self._held.put((call_id, caller, thread_id))
                 else:
                     self._resume(call_id)

@@ -8,6 +8,7 @@ records lost with acks=all when the broker is killed and comes back. Prints one 
 SKIP a test.
 """
 import argparse
+import functools
 import http.server
 import json
 import os
@@ -23,6 +24,7 @@ import kafka_wire as wire
 from brokers import fixed_listener, fixed_port
 from calls import wait_until
 from harness import Gyred, Runner, Skip, check, check_equal, pause
+from held_calls import THREAD_STARTS, HeldCalls
 
 SHORT = ["--duration=1s", "--warmup=200ms", "--progress=off"]
 
@@ -395,6 +397,13 @@ def what_cannot_run_ends_with_two(load, server):
                          "--brokers=127.0.0.1:%d" % silent.getsockname()[1])
 
 
+def a_refused_thread_ends_the_run_with_two(load, server):
+    with HeldCalls(*THREAD_STARTS) as held:
+        held.refuse("")
+        for host, words in ("127.0.0.1", "no thread for one of --threads"), ("localhost", "no thread for the look-up"):
+            held.spawn(functools.partial(load.refuses, words, "--workload=produce", f"--brokers={host}:{server.port}"))
+
+
 def help_teaches(load, _):
     code, out, _ = load.run_raw("--help")
     check_equal(code, 0, "exit code")
@@ -411,7 +420,7 @@ ALL = [produces, each_codec_end_to_end, the_everyday_load_has_both_latencies, a_
        results_are_compared, a_killed_broker_that_returns_loses_nothing, shared_requests_are_sent_again_after_a_kill,
        transactions_process_each_input_once, transactions_stay_exact_through_a_kill,
        a_broker_that_stays_away_is_not_waited_for, an_interrupted_run_prints_what_it_has,
-       what_cannot_run_ends_with_two, help_teaches]
+       what_cannot_run_ends_with_two, a_refused_thread_ends_the_run_with_two, help_teaches]
 
 
 def run_case(test, options, flags, scratch):

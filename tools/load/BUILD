@@ -134,6 +134,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/client:answer_decoder",
         "//engine/concurrent:mutex",
+        "//engine/concurrent:thread",
         "//engine/uring:ring",
         "//tools/third_party:absl",
     ],

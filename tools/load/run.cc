@@ -159,7 +159,7 @@ absl::Status Conductor::OpenAll() {
     }
   }
   for (const auto& running : parts_) {
-    for (const auto& worker : running->workers) worker->Start();
+    for (const auto& worker : running->workers) GYRE_RETURN_IF_ERROR(worker->Start());
   }
   absl::Status status;
   while (!gate_->AwaitAll(kTickNs, &status)) {

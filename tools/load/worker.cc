@@ -47,11 +47,13 @@ void StartGate::Abandon() {
   changed_.NotifyAll();
 }
 
-void Worker::Start() {
-  thread_ = std::thread([this] {
+absl::Status Worker::Start() {
+  const auto run = [this] {
     Run();
     finished_.store(true, std::memory_order_release);
-  });
+  };
+  GYRE_ASSIGN_OR_RETURN(thread_, Thread::Start(run), "no thread for one of --threads");
+  return absl::OkStatus();
 }
 
 void Worker::Run() {

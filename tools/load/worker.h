@@ -10,12 +10,12 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/concurrent/thread.h"
 #include "engine/uring/ring.h"
 #include "tools/load/workload.h"
 
@@ -54,10 +54,8 @@ class Worker {
         gate_(gate),
         interrupted_(interrupted) {}
 
-  void Start();
-  void Join() {
-    if (thread_.joinable()) thread_.join();
-  }
+  absl::Status Start();
+  void Join() { thread_.Join(); }
   bool finished() const { return finished_.load(std::memory_order_acquire); }
 
   // After Join.
@@ -78,7 +76,7 @@ class Worker {
   int64_t ended_ns_ = 0;
   // Set with release when the thread is done; pairs with finished().
   std::atomic<bool> finished_{false};
-  std::thread thread_;
+  Thread thread_;
 };
 
 }  // namespace gyre::load

@@ -204,6 +204,7 @@ gyre_cc_library(
     hdrs = ["low_priority.h"],
     deps = [
         ":cleaner_config",
+        "//engine/concurrent:thread",
         "//engine/concurrent:thread_priority",
         "//tools/third_party:absl",
     ],
