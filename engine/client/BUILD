@@ -18,6 +18,7 @@ gyre_cc_library(
         "//engine/concurrent:mutex",
         "//engine/concurrent:thread",
         "//engine/network:endpoint",
+        "//engine/network:host_addresses",
         "//tools/third_party:absl",
     ],
 )

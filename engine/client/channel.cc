@@ -46,7 +46,7 @@ Channel::~Channel() {
 void Channel::Turn(int64_t now_ns) {
   if (state_ == State::kDown && now_ns >= retry_at_ns_) {
     absl::StatusOr<ConnectionHandle> connection =
-        connector_.Connect(peer_, options_.NewLayer(peer_.name));
+        connector_.Connect(peer_, options_.NewLayer(peer_.name), peer_.all);
     retry_at_ns_ = now_ns + kLongestPauseNs;
     if (!connection.ok()) return;
     connection_ = *connection;
@@ -61,6 +61,7 @@ void Channel::Turn(int64_t now_ns) {
 }
 
 void Channel::OnConnected() {
+  static_cast<SocketAddress&>(peer_) = connector_.peer(connection_);
   state_ = State::kUp;
   pause_ns_ = 0;
 }

@@ -114,7 +114,7 @@ class Channel {
   ChannelRouter& router_;
   const Clock& clock_;
   const ClientOptions options_;
-  const NamedAddress peer_;
+  NamedAddress peer_;
   ChannelEvents& events_;
   State state_ = State::kDown;
   ConnectionHandle connection_;

@@ -1,16 +1,16 @@
 #include "engine/client/host_names.h"
 
 #include <netdb.h>
-#include <netinet/in.h>
 
+#include <algorithm>
 #include <cstring>
 #include <map>
-#include <optional>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
+#include "engine/base/status_macros.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/concurrent/thread.h"
 
@@ -22,7 +22,7 @@ constexpr int64_t kFreshNs = 30'000'000'000;
 // The interval at which Await checks for an interruption.
 constexpr int64_t kLookNs = 50'000'000;
 
-absl::StatusOr<SocketAddress> AddressInfo(const std::string& host, int flags) {
+absl::StatusOr<HostNames::Addresses> AddressInfo(const std::string& host, int flags) {
   addrinfo hints = {};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags;
@@ -30,21 +30,17 @@ absl::StatusOr<SocketAddress> AddressInfo(const std::string& host, int flags) {
   if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) {
     return absl::UnavailableError(absl::StrCat("\"", host, "\": ", gai_strerror(error)));
   }
-  SocketAddress address;
-  std::memcpy(&address.storage, found->ai_addr, found->ai_addrlen);
-  address.size = found->ai_addrlen;
+  HostNames::Addresses addresses;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    SocketAddress& address = addresses.emplace_back();
+    std::memcpy(&address.storage, each->ai_addr, each->ai_addrlen);
+    address.size = each->ai_addrlen;
+  }
   freeaddrinfo(found);
-  return address;
+  return addresses;
 }
 
-NamedAddress Named(SocketAddress address, const std::string& host, uint16_t port) {
-  if (address.storage.ss_family == AF_INET6) {
-    reinterpret_cast<sockaddr_in6*>(&address.storage)->sin6_port = htons(port);
-  } else {
-    reinterpret_cast<sockaddr_in*>(&address.storage)->sin_port = htons(port);
-  }
-  return {address, host};
-}
+bool IsIpv4(const SocketAddress& address) { return address.storage.ss_family == AF_INET; }
 
 absl::Status NotYet(const std::string& host) {
   return absl::UnavailableError(absl::StrCat("\"", host, "\": its address is being looked up"));
@@ -54,18 +50,30 @@ absl::Status NotYet(const std::string& host) {
 
 struct HostNames::Known {
   struct Host {
+    // Requires addresses.
+    NamedAddress Named(const std::string& name, uint16_t port) const {
+      return {addresses->At(addresses->first_index(), port), name,
+              addresses->size() > 1 ? addresses : nullptr, failure};
+    }
+    // Unchanged addresses keep their object, which knows the address to begin with.
+    void SetAddresses(Addresses found) {
+      if (addresses != nullptr && addresses->Equals(found)) return;
+      std::ranges::stable_partition(found, IsIpv4);
+      addresses = std::make_shared<HostAddresses>(std::move(found));
+    }
+
     bool under_way = false;
-    std::optional<SocketAddress> address;
+    std::shared_ptr<HostAddresses> addresses;
     absl::Status failure;  // of the last look-up
     int64_t looked_up_ns = 0;
   };
 
-  explicit Known(LookUp look_up_host) : look_up(std::move(look_up_host)) {}
+  explicit Known(LookUpAll look_up_host) : look_up(std::move(look_up_host)) {}
 
   // Returns the host's entry. Starts a look-up unless the entry has a fresh address.
   static Host Ask(const std::shared_ptr<Known>& known, const std::string& host);
 
-  const LookUp look_up;
+  const LookUpAll look_up;
   Mutex mutex;
   CondVar changed;
   std::map<std::string, Host> hosts ABSL_GUARDED_BY(mutex);
@@ -76,16 +84,16 @@ HostNames::Known::Host HostNames::Known::Ask(const std::shared_ptr<Known>& known
   MutexLock lock(known->mutex);
   Host& entry = known->hosts[host];
   const int64_t now_ns = Clock::Real().NowNs();
-  const bool fresh = entry.address.has_value() && now_ns - entry.looked_up_ns < kFreshNs;
+  const bool fresh = entry.addresses != nullptr && now_ns - entry.looked_up_ns < kFreshNs;
   if (entry.under_way || fresh) return entry;
   absl::StatusOr<Thread> thread = Thread::Start([known, host] {
-    absl::StatusOr<SocketAddress> found = known->look_up(host);
+    absl::StatusOr<Addresses> found = known->look_up(host);
     MutexLock end(known->mutex);
     Host& looked_up = known->hosts[host];
     looked_up.under_way = false;
     looked_up.failure = found.status();
     looked_up.looked_up_ns = Clock::Real().NowNs();
-    if (found.ok()) looked_up.address = *std::move(found);
+    if (found.ok()) looked_up.SetAddresses(*std::move(found));
     known->changed.NotifyAll();
   });
   if (thread.ok()) {
@@ -98,15 +106,25 @@ HostNames::Known::Host HostNames::Known::Ask(const std::shared_ptr<Known>& known
   return entry;
 }
 
-HostNames::HostNames() : HostNames([](const std::string& host) { return AddressInfo(host, 0); }) {}
+HostNames::HostNames()
+    : HostNames(WithAllAddresses([](const std::string& host) { return AddressInfo(host, 0); })) {}
 
-HostNames::HostNames(LookUp look_up) : known_(std::make_shared<Known>(std::move(look_up))) {}
+HostNames::HostNames(LookUp look_up)
+    : HostNames(WithAllAddresses(
+          [look_up = std::move(look_up)](const std::string& host) -> absl::StatusOr<Addresses> {
+            GYRE_ASSIGN_OR_RETURN(const SocketAddress address, look_up(host));
+            return Addresses{address};
+          })) {}
+
+HostNames HostNames::WithAllAddresses(LookUpAll look_up) {
+  return HostNames(std::make_shared<Known>(std::move(look_up)));
+}
 
 absl::StatusOr<NamedAddress> HostNames::Find(const std::string& host, uint16_t port) {
-  const absl::StatusOr<SocketAddress> literal = AddressInfo(host, AI_NUMERICHOST);
-  if (literal.ok()) return Named(*literal, host, port);
+  const absl::StatusOr<Addresses> literal = AddressInfo(host, AI_NUMERICHOST);
+  if (literal.ok()) return NamedAddress{HostAddresses(*literal).At(0, port), host};
   const Known::Host known = Known::Ask(known_, host);
-  if (known.address.has_value()) return Named(*known.address, host, port);
+  if (known.addresses != nullptr) return known.Named(host, port);
   return known.failure.ok() ? NotYet(host) : known.failure;
 }
 
@@ -118,7 +136,7 @@ absl::StatusOr<NamedAddress> HostNames::Await(const std::string& host, uint16_t 
   while (!found.ok()) {
     MutexLock lock(known_->mutex);
     const Known::Host& entry = known_->hosts[host];
-    if (entry.address.has_value()) return Named(*entry.address, host, port);
+    if (entry.addresses != nullptr) return entry.Named(host, port);
     if (!entry.under_way) return entry.failure;
     if (interrupted.load(std::memory_order_relaxed)) return absl::CancelledError("interrupted");
     if (Clock::Real().NowNs() >= deadline_ns) {

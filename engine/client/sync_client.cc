@@ -50,7 +50,8 @@ absl::Status SyncClient::ConnectTo(const NamedAddress& peer) {
   peer_ = peer;
   connected_ = false;
   closed_ = absl::OkStatus();
-  GYRE_ASSIGN_OR_RETURN(connection_, connector_->Connect(peer, options_.NewLayer(peer.name)));
+  GYRE_ASSIGN_OR_RETURN(connection_,
+                        connector_->Connect(peer, options_.NewLayer(peer.name), peer.all));
   return Await([this] { return connected_; }, "the connect");
 }
 
@@ -64,7 +65,9 @@ absl::Status SyncClient::Exchange(std::string request, absl::string_view api) {
 }
 
 void SyncClient::OnConnected(ConnectionHandle connection) {
-  if (connection_ == connection) connected_ = true;
+  if (connection_ != connection) return;
+  static_cast<SocketAddress&>(peer_) = connector_->peer(connection);
+  connected_ = true;
 }
 
 void SyncClient::OnFrame(ConnectionHandle connection, absl::string_view payload) {

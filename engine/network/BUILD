@@ -22,12 +22,25 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "host_addresses",
+    srcs = ["host_addresses.cc"],
+    hdrs = ["host_addresses.h"],
+    visibility = USERS,
+    deps = [
+        ":endpoint",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "connector",
     srcs = [
+        "connect_attempts.cc",
         "connector.cc",
         "connector_output.cc",
     ],
     hdrs = [
+        "connect_attempts.h",
         "connector.h",
         "connector_layer.h",
         "connector_output.h",
@@ -37,6 +50,7 @@ gyre_cc_library(
         ":checked_verdict",
         ":endpoint",
         ":frame_decoder",
+        ":host_addresses",
         ":lead_segment",
         ":stateful_decoder",
         "//engine/base:clock",

@@ -110,14 +110,18 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
 
 absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
                                                     std::unique_ptr<ConnectorLayer> layer) {
-  const IoResult opened = ring_.OpenSocket(peer.storage.ss_family);
-  if (!opened.ok()) {
-    return PeerError(absl::StatusCode::kResourceExhausted, peer,
-                     absl::StrCat("socket: ", std::strerror(opened.error())));
+  return Connect(peer, std::move(layer), nullptr);
+}
+
+absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
+                                                    std::unique_ptr<ConnectorLayer> layer,
+                                                    const std::shared_ptr<HostAddresses>& host) {
+  std::unique_ptr<ConnectAttempts> attempts;
+  if (host != nullptr) {
+    attempts = std::make_unique<ConnectAttempts>(host, peer.port(), options_.connect_timeout_ns);
   }
-  const int fd = opened.bytes();
-  const int on = 1;
-  ring_.SetSocketOption(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  SocketAddress address = peer;
+  GYRE_ASSIGN_OR_RETURN(const int fd, OpenSocket(address, attempts.get()));
   if (free_slots_.empty()) {
     free_slots_.push_back(static_cast<uint32_t>(slots_.size()));
     slots_.push_back(std::make_unique<Slot>());
@@ -135,13 +139,19 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
   slot.watch = Watch::kNone;
   slot.max_payload_bytes = INT64_MAX;
   slot.send_failure = absl::OkStatus();
-  slot.peer = peer;
+  slot.peer = address;
+  slot.attempts = std::move(attempts);
   slot.awaits_layer = layer != nullptr;
   slot.layer = std::move(layer);
-  StartConnect(slot, index);
+  StartAttempt(slot, index);
   const ConnectionHandle connection = {index, slot.generation};
   connect_deadlines_.push_back({connection, clock_.NowNs() + options_.connect_timeout_ns});
   return connection;
+}
+
+SocketAddress Connector::peer(ConnectionHandle connection) const {
+  const Slot* const slot = Find(connection);
+  return slot == nullptr ? SocketAddress() : slot->peer;
 }
 
 // --- sending ------------------------------------------------------------------------
@@ -392,6 +402,7 @@ bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdic
                              absl::string_view bytes) {
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
+  slot.attempts = nullptr;
   slot.remaining_body_bytes = verdict.body_bytes;
   if (slot.decoder != nullptr) slot.decoder->EndFrame().ClearFields();
   const absl::string_view payload =
@@ -451,6 +462,40 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
 
 // --- connecting and closing ---------------------------------------------------------
 
+absl::StatusOr<int> Connector::OpenSocket(SocketAddress& peer, ConnectAttempts* attempts) {
+  for (;;) {
+    if (attempts != nullptr) peer = attempts->address();
+    const IoResult opened = ring_.OpenSocket(peer.storage.ss_family);
+    if (opened.ok()) {
+      const int on = 1;
+      ring_.SetSocketOption(opened.bytes(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+      return opened.bytes();
+    }
+    absl::Status failure = PeerError(absl::StatusCode::kResourceExhausted, peer,
+                                     absl::StrCat("socket: ", std::strerror(opened.error())));
+    // The kernel may lack one family.
+    if (attempts == nullptr || !attempts->has_other_address()) return failure;
+    attempts->OnRefused(failure);
+  }
+}
+
+void Connector::StartAttempt(Slot& slot, uint32_t index) {
+  slot.is_silent = false;
+  slot.attempt_ends_ns = 0;
+  if (slot.attempts != nullptr && slot.attempts->has_other_address()) {
+    slot.attempt_ends_ns = clock_.NowNs() + slot.attempts->time_limit_ns();
+    attempt_deadlines_.insert({slot.attempt_ends_ns, {index, slot.generation}});
+  }
+  StartConnect(slot, index);
+}
+
+void Connector::StartNextAttempt(Slot& slot, uint32_t index) {
+  const absl::StatusOr<int> fd = OpenSocket(slot.peer, slot.attempts.get());
+  if (!fd.ok()) return Fail(index, absl::UnavailableError(fd.status().message()));
+  ring_.Close(std::exchange(slot.fd, *fd));
+  StartAttempt(slot, index);
+}
+
 void Connector::StartConnect(Slot& slot, uint32_t index) {
   ++slot.in_flight_count;
   ring_.Connect(TokenFor(OpKind::kConnect, slot, index), slot.fd, slot.peer.get(), slot.peer.size);
@@ -458,11 +503,21 @@ void Connector::StartConnect(Slot& slot, uint32_t index) {
 
 void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
   if (slot.state != State::kConnecting) return;
-  // The connect's deadline bounds how often.
-  if (uring::NotBegun(result)) return StartConnect(slot, index);
+  if (uring::NotBegun(result)) {
+    // The connect's deadline bounds how often.
+    if (!slot.is_silent) return StartConnect(slot, index);
+    slot.attempts->OnSilent();
+    return StartNextAttempt(slot, index);
+  }
   // A peer may accept, write and reset before this completion is made.
   const bool was_accepted = result.ok() || result.error() == ECONNRESET || result.error() == EPIPE;
-  if (!was_accepted) return Fail(index, SystemError(slot.peer, "connect", result));
+  if (!was_accepted) {
+    const absl::Status why = SystemError(slot.peer, "connect", result);
+    if (slot.attempts == nullptr || !slot.attempts->has_other_address()) return Fail(index, why);
+    slot.attempts->OnRefused(why);
+    return StartNextAttempt(slot, index);
+  }
+  if (slot.attempts != nullptr) slot.attempts->OnAccepted();
   slot.state = State::kOpen;
   if (!result.ok()) OnSendFailed(slot, index, SystemError(slot.peer, "connect", result));
   ArmReceive(slot, index);
@@ -479,7 +534,8 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
 void Connector::Fail(uint32_t index, const absl::Status& why) {
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
-  const absl::Status reason = slot.layer == nullptr ? why : Explained(why, *slot.layer, slot.peer);
+  absl::Status reason = slot.layer == nullptr ? why : Explained(why, *slot.layer, slot.peer);
+  if (slot.attempts != nullptr) reason = slot.attempts->WithRefusals(reason);
   BeginClose(slot, index);
   events_.OnClosed(connection, reason);
 }
@@ -492,6 +548,7 @@ void Connector::Close(ConnectionHandle connection, bool reset) {
 }
 
 void Connector::BeginClose(Slot& slot, uint32_t index) {
+  if (slot.attempts != nullptr) std::exchange(slot.attempts, nullptr)->OnUnanswered();
   if (slot.state == State::kConnecting) {
     Cancel(OpKind::kConnect, slot, index);
   } else if (slot.reset) {
@@ -540,6 +597,20 @@ void Connector::ExpireConnects(int64_t now_ns) {
   }
 }
 
+void Connector::ExpireAttempts(int64_t now_ns) {
+  while (!attempt_deadlines_.empty()) {
+    const auto [at_ns, connection] = *attempt_deadlines_.begin();
+    Slot* const slot = Find(connection);
+    const bool waiting =
+        slot != nullptr && slot->state == State::kConnecting && slot->attempt_ends_ns == at_ns;
+    if (waiting && at_ns > now_ns) return;
+    attempt_deadlines_.erase(attempt_deadlines_.begin());
+    if (waiting && !std::exchange(slot->is_silent, true)) {
+      Cancel(OpKind::kConnect, *slot, connection.slot);
+    }
+  }
+}
+
 void Connector::Dispatch(const Completion& completion) {
   const uint32_t index = completion.token.slot & ~kWatchBit;
   DCHECK_LT(index, slots_.size());
@@ -581,13 +652,15 @@ size_t Connector::RunOnce(int64_t wait_ns) {
   if (!connect_deadlines_.empty() || !quiet_deadlines_.empty()) {
     const int64_t now_ns = clock_.NowNs();
     ExpireConnects(now_ns);
+    ExpireAttempts(now_ns);
     ArmWatches(now_ns);
-    const auto wake_for = [&](const Deadline& deadline) {
-      const int64_t left_ns = std::max<int64_t>(deadline.at_ns - now_ns, 1);
+    const auto wake_at = [&](int64_t at_ns) {
+      const int64_t left_ns = std::max<int64_t>(at_ns - now_ns, 1);
       wait_ns = wait_ns < 0 ? left_ns : std::min(wait_ns, left_ns);
     };
-    if (!connect_deadlines_.empty()) wake_for(connect_deadlines_.front());
-    if (!quiet_deadlines_.empty()) wake_for(quiet_deadlines_.front());
+    if (!connect_deadlines_.empty()) wake_at(connect_deadlines_.front().at_ns);
+    if (!attempt_deadlines_.empty()) wake_at(attempt_deadlines_.begin()->first);
+    if (!quiet_deadlines_.empty()) wake_at(quiet_deadlines_.front().at_ns);
   }
   const size_t count = ring_.SubmitAndReap(absl::MakeSpan(completions_), wait_ns);
   for (size_t i = 0; i < count; ++i) Dispatch(completions_[i]);
@@ -611,6 +684,7 @@ void Connector::CheckSlot(const Slot& slot, uint32_t index) const {
       return;
     case State::kConnecting:
       CHECK(slot.in_flight_count > 0 && !slot.receiving && !slot.sending);
+      CHECK(!slot.is_silent || slot.attempts->has_other_address());
       break;
     case State::kOpen:
       CHECK(slot.receiving || slot.paused) << "no receive is armed";

@@ -20,6 +20,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,11 +30,13 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/base/fifo.h"
+#include "engine/network/connect_attempts.h"
 #include "engine/network/connection_decoder.h"
 #include "engine/network/connector_layer.h"
 #include "engine/network/connector_output.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/frame_decoder.h"
+#include "engine/network/host_addresses.h"
 #include "engine/uring/ring.h"
 
 namespace gyre {
@@ -58,7 +61,7 @@ class ConnectorEvents {
   // The kernel has taken every byte that Send queued.
   virtual void OnFlushed(ConnectionHandle /*connection*/) {}
   // It is gone: UNAVAILABLE (refused, closed, reset), DEADLINE_EXCEEDED (the connect), or
-  // DATA_LOSS (what came is no frame). The message begins with the peer's address.
+  // DATA_LOSS (what came is no frame). The message begins with an address of the peer.
   virtual void OnClosed(ConnectionHandle connection, const absl::Status& why) = 0;
 
  protected:
@@ -92,6 +95,14 @@ class Connector {
   // established, and OnClosed may carry the layer's failure.
   absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
                                            std::unique_ptr<ConnectorLayer> layer);
+  // The same to `peer`'s port at the first address of `host` that accepts, unless `host` is null.
+  // All addresses share the connect's deadline. After a connection that ends without a frame,
+  // the next one begins with another address.
+  absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
+                                           std::unique_ptr<ConnectorLayer> layer,
+                                           const std::shared_ptr<HostAddresses>& host);
+  // The address that has accepted, or that is being tried. Empty if the connection is gone.
+  SocketAddress peer(ConnectionHandle connection) const;
   // A larger frame ends the connection with DATA_LOSS, unless the frame arrives in one piece.
   void LimitFrames(ConnectionHandle connection, int64_t max_payload_bytes);
   // Within OnFrame: returns `payload` as a part of `storage`. A frame that came in pieces is not
@@ -144,6 +155,9 @@ class Connector {
     absl::Status send_failure;     // waits for the end of the received bytes
     uint32_t in_flight_count = 0;  // operations that the kernel holds
     SocketAddress peer;
+    std::unique_ptr<ConnectAttempts> attempts;  // with several addresses, until the first frame
+    int64_t attempt_ends_ns = 0;                // its key in attempt_deadlines_; 0: none
+    bool is_silent = false;                     // the connect is cancelled for the next address
     std::unique_ptr<ConnectorLayer> layer;
     bool awaits_layer = false;      // OnConnected is still owed
     std::string partial;            // the start of a frame
@@ -164,6 +178,10 @@ class Connector {
   uring::Token TokenFor(uring::OpKind kind, const Slot& slot, uint32_t index) const;
   void Cancel(uring::OpKind kind, Slot& slot, uint32_t index);
   void ArmReceive(Slot& slot, uint32_t index);
+  // Moves `attempts`, which may be null, and `peer` past the addresses that get no socket.
+  absl::StatusOr<int> OpenSocket(SocketAddress& peer, ConnectAttempts* attempts);
+  void StartAttempt(Slot& slot, uint32_t index);
+  void StartNextAttempt(Slot& slot, uint32_t index);
   void StartConnect(Slot& slot, uint32_t index);
   void Enqueue(Slot& slot, uint32_t index, std::string bytes);
   void StartSend(Slot& slot, uint32_t index);
@@ -195,6 +213,7 @@ class Connector {
   void BeginClose(Slot& slot, uint32_t index);
   void FreeIfQuiet(Slot& slot, uint32_t index);
   void ExpireConnects(int64_t now_ns);
+  void ExpireAttempts(int64_t now_ns);
   void CheckSlot(const Slot& slot, uint32_t index) const;
 
   uring::Ring& ring_;
@@ -209,6 +228,7 @@ class Connector {
   // In the order of their deadlines: the timeout is one for all.
   std::deque<Deadline> connect_deadlines_;
   Fifo<Deadline> quiet_deadlines_;  // likewise
+  std::multimap<int64_t, ConnectionHandle> attempt_deadlines_;
   std::vector<uring::Completion> completions_;
   size_t open_count_ = 0;             // slots that are not free
   std::string* assembled_ = nullptr;  // the frame that OnFrame shows, if it came in pieces

@@ -29,15 +29,12 @@ SocketAddress Loopback(uint16_t port) { return *ToSocketAddress({"", "127.0.0.1"
 // A listening socket that a test plays the server on by hand.
 class PlainServer {
  public:
-  explicit PlainServer(int backlog = 64) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in address = {};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    bind(fd_.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address));
+  explicit PlainServer(int backlog = 64, SocketAddress address = Loopback(0))
+      : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+    EXPECT_EQ(bind(fd_.get(), address.get(), address.size), 0);
     listen(fd_.get(), backlog);
-    socklen_t size = sizeof(address);
-    getsockname(fd_.get(), reinterpret_cast<sockaddr*>(&address), &size);
-    port_ = ntohs(address.sin_port);
+    getsockname(fd_.get(), address.get(), &address.size);
+    port_ = address.port();
   }
   uint16_t port() const { return port_; }
   UniqueFd Accept() {
@@ -172,6 +169,22 @@ TEST_P(ConnectorTest, AConnectThatIsNotAnsweredEndsAtItsDeadline) {
   ASSERT_TRUE(AwaitClosed());
   EXPECT_EQ(closed_[0].code(), absl::StatusCode::kDeadlineExceeded) << closed_[0];
   EXPECT_TRUE(absl::StrContains(closed_[0].message(), "no answer within 300 ms")) << closed_[0];
+}
+
+TEST_P(ConnectorTest, QueuedBytesReachTheFirstAddressThatAccepts) {
+  TestServer server(GetParam(), Echo);
+  const auto at = [&](const char* host) { return *ToSocketAddress({"", host, server.port()}); };
+  const PlainServer silent(/*backlog=*/0, at("127.0.0.3"));
+  ASSERT_TRUE(connector_->Connect(at("127.0.0.3")).ok());  // fills the queue
+  ASSERT_TRUE(Await([&] { return connected_ == 1; }));
+  const ConnectionHandle connection =
+      *connector_->Connect(at("127.0.0.2"), nullptr,
+                           std::make_shared<HostAddresses>(
+                               std::vector{at("127.0.0.2"), at("127.0.0.3"), at("127.0.0.1")}));
+  connector_->Send(connection, Framed("early"));
+  ASSERT_TRUE(Await([&] { return frame_count_ == 1 || !closed_.empty(); }));
+  ASSERT_TRUE(closed_.empty()) << closed_[0];
+  EXPECT_EQ(connector_->peer(connection).host(), "127.0.0.1");
 }
 
 TEST_P(ConnectorTest, APeerThatClosesOrResetsIsToldOnce) {

@@ -23,8 +23,9 @@ import time
 import kafka_wire as wire
 from brokers import fixed_listener, fixed_port
 from calls import wait_until
-from harness import Gyred, Runner, Skip, check, check_equal, pause
+from harness import Gyred, Runner, Skip, check, check_equal, pause, run_command
 from held_calls import THREAD_STARTS, HeldCalls
+from hosts_file import launcher_with_name
 
 SHORT = ["--duration=1s", "--warmup=200ms", "--progress=off"]
 
@@ -404,6 +405,22 @@ def a_refused_thread_ends_the_run_with_two(load, server):
             held.spawn(functools.partial(load.refuses, words, "--workload=produce", f"--brokers={host}:{server.port}"))
 
 
+def the_load_and_the_doctor_try_each_address(load, server):
+    port = fixed_port()
+    flags = [f"--listeners=PLAINTEXT://127.0.0.1:0,OTHER://127.0.0.3:{port}",
+             f"--advertised_listeners=OTHER://broker.test:{port}"]
+    launcher = launcher_with_name(load.scratch, "broker.test", "::1", "127.0.0.1", "127.0.0.3")
+    command = [*launcher, load.binary, f"--brokers=broker.test:{port}", "--rate=100", "--min_rate_percent=0", *SHORT]
+    with Gyred(server.binary, os.path.join(load.scratch, "named"), flags):
+        for workload in ("end-to-end", "connect"):
+            run_command([*command, "--workload=" + workload])
+        said = run_command([*launcher, server.binary, "--doctor", f"--bootstrap=broker.test:{port}"])[1]
+        check("is 127.0.0.1, 127.0.0.3, ::1" in said and f"127.0.0.3:{port} accepts" in said, said)
+    code, _, err = run_command([*command, "--workload=produce"], ok=False)
+    check_equal(code, 2, "exit code")
+    check(f"127.0.0.1:{port}: connect: Connection refused, then 127.0.0.3:" in err, err)
+
+
 def help_teaches(load, _):
     code, out, _ = load.run_raw("--help")
     check_equal(code, 0, "exit code")
@@ -420,7 +437,8 @@ ALL = [produces, each_codec_end_to_end, the_everyday_load_has_both_latencies, a_
        results_are_compared, a_killed_broker_that_returns_loses_nothing, shared_requests_are_sent_again_after_a_kill,
        transactions_process_each_input_once, transactions_stay_exact_through_a_kill,
        a_broker_that_stays_away_is_not_waited_for, an_interrupted_run_prints_what_it_has,
-       what_cannot_run_ends_with_two, a_refused_thread_ends_the_run_with_two, help_teaches]
+       what_cannot_run_ends_with_two, a_refused_thread_ends_the_run_with_two, the_load_and_the_doctor_try_each_address,
+       help_teaches]
 
 
 def run_case(test, options, flags, scratch):

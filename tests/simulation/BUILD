@@ -390,6 +390,7 @@ gyre_cc_test(
         ":sim_server",
         "//engine/network:connector",
         "//engine/network:endpoint",
+        "//engine/network:host_addresses",
         "//tools/third_party:absl",
     ],
 )

@@ -1,11 +1,14 @@
 // A Connector on a simulated ring, against an echo server on another host.
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "engine/network/connector.h"
 #include "engine/network/endpoint.h"
+#include "engine/network/host_addresses.h"
 #include "gtest/gtest.h"
 #include "tests/simulation/sim_answers.h"
 #include "tests/simulation/sim_ring.h"
@@ -20,6 +23,8 @@ class ConnectorWorld final : public SimRun, private RequestHandler, private Conn
  public:
   static constexpr Host kClientHost = NumberedHost(1);
   static constexpr Address kServer = {NumberedHost(2), 7000};
+  static constexpr Host kSilentHost = NumberedHost(3);
+  static constexpr Host kRefusingHost = NumberedHost(4);
   static constexpr int64_t kConnectTimeoutMs = 200;
 
   explicit ConnectorWorld(uint64_t seed)
@@ -32,6 +37,7 @@ class ConnectorWorld final : public SimRun, private RequestHandler, private Conn
                     .receive_buffer_count = 4}) {
     server_.Start(*this, scheduler);
     EXPECT_TRUE(connector_.Attach().ok());
+    network.Cut(kSilentHost, kClientHost);
     AddNetwork(2);
     scheduler.Add(
         "connector", [this] { return connector_.RunOnce(0) > 0; },
@@ -42,6 +48,11 @@ class ConnectorWorld final : public SimRun, private RequestHandler, private Conn
   void Connect(uint16_t port = kServer.port) {
     connection_ = *connector_.Connect(*ToSocketAddress({"", HostText(kServer.host), port}));
   }
+  void ConnectToOneOf(const std::shared_ptr<HostAddresses>& host) {
+    connection_ = *connector_.Connect(host->At(0, kServer.port), nullptr, host);
+  }
+  std::string peer_host() const { return connector_.peer(connection_).host(); }
+  void Close() { connector_.Close(connection_); }
   void Send(const std::string& payload) {
     EXPECT_TRUE(connector_.Send(connection_, Framed(payload)));
   }
@@ -115,6 +126,82 @@ TEST(ConnectorSimulationTest, AConnectAcrossACutMeetsItsDeadline) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(world.AwaitClosed()));
   EXPECT_GE(world.clock.NowMs(), ConnectorWorld::kConnectTimeoutMs);
   EXPECT_EQ(world.network.open_sockets(), 1u) << "the listener alone";
+}
+
+std::shared_ptr<HostAddresses> AddressesOf(const std::vector<Host>& hosts) {
+  std::vector<SocketAddress> addresses;
+  addresses.reserve(hosts.size());
+  for (const Host host : hosts) addresses.push_back(*ToSocketAddress({"", HostText(host), 0}));
+  return std::make_shared<HostAddresses>(std::move(addresses));
+}
+
+std::vector<Host> FailingHosts(ConnectorWorld& world) {
+  std::vector<Host> hosts(1 + world.random.Below(4));
+  for (Host& each : hosts) {
+    each = world.random.Below(2) == 0 ? ConnectorWorld::kRefusingHost : ConnectorWorld::kSilentHost;
+  }
+  return hosts;
+}
+
+TEST(ConnectorSimulationTest, AddressesThatFailDelayOnlyTheFirstConnection) {
+  ForEachSeed(0, 60, [](uint64_t seed) {
+    ConnectorWorld world(seed);
+    std::vector<Host> hosts = FailingHosts(world);
+    hosts.push_back(ConnectorWorld::kServer.host);
+    const std::shared_ptr<HostAddresses> host = AddressesOf(hosts);
+    world.ConnectToOneOf(host);
+    world.Send("hello");
+    ASSERT_TRUE(world.AwaitFrames(1));
+    world.Close();
+    world.ConnectToOneOf(host);
+    EXPECT_EQ(world.peer_host(), HostText(ConnectorWorld::kServer.host));
+  });
+}
+
+TEST(ConnectorSimulationTest, ASilentAddressIsTriedAgain) {
+  ForEachSeed(0, 30, [](uint64_t seed) {
+    ConnectorWorld world(seed);
+    world.network.Cut(ConnectorWorld::kServer.host, ConnectorWorld::kClientHost);
+    world.ConnectToOneOf(AddressesOf({ConnectorWorld::kServer.host, ConnectorWorld::kSilentHost}));
+    const auto has_moved = [&] {
+      return world.peer_host() == HostText(ConnectorWorld::kSilentHost);
+    };
+    ASSERT_TRUE(world.scheduler.RunUntil(has_moved, 1'000'000));
+    world.network.Heal(ConnectorWorld::kServer.host, ConnectorWorld::kClientHost);
+    world.Send("hello");
+    EXPECT_TRUE(world.AwaitFrames(1));
+  });
+}
+
+TEST(ConnectorSimulationTest, AnAddressThatAcceptsWithoutAnsweringIsLeft) {
+  ConnectorWorld world(4);
+  const std::shared_ptr<HostAddresses> host =
+      AddressesOf({ConnectorWorld::kServer.host, ConnectorWorld::kSilentHost});
+  world.scheduler.Pause(ConnectorWorld::kServer.host);
+  world.ConnectToOneOf(host);
+  ASSERT_TRUE(world.scheduler.RunUntil([&] { return world.connected; }, 1'000'000));
+  EXPECT_EQ(host->first_index(), 0u);
+  world.Close();
+  EXPECT_EQ(host->first_index(), 1u);
+}
+
+TEST(ConnectorSimulationTest, AllAddressesShareTheDeadlineAndRefusalsAreNamed) {
+  ConnectorWorld world(5);
+  world.ConnectToOneOf(AddressesOf({ConnectorWorld::kSilentHost, ConnectorWorld::kRefusingHost}));
+  EXPECT_EQ(world.AwaitClosed().message(),
+            HostText(ConnectorWorld::kRefusingHost) + ":7000: connect: Connection refused, then " +
+                HostText(ConnectorWorld::kSilentHost) + ":7000: connect: no answer within 200 ms");
+}
+
+TEST(ConnectorSimulationTest, ACloseAmongTheAddressesLeavesNoSocket) {
+  ForEachSeed(0, 60, [](uint64_t seed) {
+    ConnectorWorld world(seed);
+    world.ConnectToOneOf(AddressesOf(FailingHosts(world)));
+    world.GoOn(world.random.Below(100));
+    world.Close();
+    world.AwaitClosed().IgnoreError();
+    EXPECT_EQ(world.network.open_sockets(), 1u) << "the listener alone";
+  });
 }
 
 TEST(ConnectorSimulationTest, APausedServerIsConnectedToButAnswersOnlyLater) {

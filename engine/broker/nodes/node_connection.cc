@@ -151,13 +151,13 @@ void NodeConnection::Connect(int64_t now_ns) {
   if (!address_.has_value()) return;
   const absl::StatusOr<NamedAddress> peer = context_.names.Find(address_->host, address_->port);
   // A look-up under way looks like a failed one, so the calls wait for their deadlines.
-  lookup_failure_ = peer.status();
+  lookup_failure_ = peer.ok() ? peer->look_up_failure : peer.status();
   if (!peer.ok()) {
     pause_ns_ = std::clamp(pause_ns_ * 2, kFirstReconnectPauseNs, kLongestReconnectPauseNs);
     return;
   }
   const absl::StatusOr<ConnectionHandle> connection =
-      context_.connector.Connect(*peer, context_.client.NewLayer(peer->name));
+      context_.connector.Connect(*peer, context_.client.NewLayer(peer->name), peer->all);
   if (!connection.ok()) return Break(absl::UnavailableError(connection.status().message()));
   connection_ = *connection;
   context_.connector.LimitFrames(connection_, options_.max_answer_bytes);
@@ -165,6 +165,7 @@ void NodeConnection::Connect(int64_t now_ns) {
 }
 
 void NodeConnection::OnConnected() {
+  lookup_failure_ = absl::OkStatus();
   proto::ApiVersionsRequest request;
   request.client_software_name = "gyred";
   request.client_software_version = kGyreVersion;
@@ -187,7 +188,9 @@ void NodeConnection::OnClosed(const absl::Status& why) {
   // A peer may close an idle connection, and the next call then makes a new one.
   if (state_ == State::kIdle) return Disconnect();
   const bool keeps_code = absl::IsDataLoss(why) || absl::IsDeadlineExceeded(why);
-  Break(keeps_code ? why : absl::UnavailableError(why.message()));
+  std::string message(why.message());
+  if (!lookup_failure_.ok()) absl::StrAppend(&message, "; ", lookup_failure_.message());
+  Break({keeps_code ? why.code() : absl::StatusCode::kUnavailable, message});
 }
 
 void NodeConnection::Break(const absl::Status& why) {
@@ -298,6 +301,9 @@ absl::Status NodeConnection::TimedOut(const NodeCall& call) const {
                                : ", since the broker is not registered");
   } else if (!lookup_failure_.ok()) {
     absl::StrAppend(&what, "; ", lookup_failure_.message());
+  } else if (state_ == State::kConnecting) {
+    absl::StrAppend(&what, ", since the connection to ",
+                    context_.connector.peer(connection_).host(), " is not established");
   }
   return Failure(absl::StatusCode::kDeadlineExceeded, what);
 }

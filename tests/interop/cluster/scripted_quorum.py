@@ -75,12 +75,12 @@ class ScriptedQuorum:
         return ",".join(f"{HOST}:{port}" for each, port in self.ports.items() if node_id in (None, each))
 
     @contextlib.contextmanager
-    def shared_address(self, choose_node):
+    def shared_address(self, choose_node, host=HOST):
         """Yields a load balancer's address. Each new connection goes to the node that `choose_node()` returns."""
-        with socket.create_server((HOST, 0)) as listener:
+        with socket.create_server((host, 0)) as listener:
             threading.Thread(target=self._accept, args=(choose_node, listener), daemon=True).start()
             try:
-                yield f"{HOST}:{listener.getsockname()[1]}"
+                yield f"{host}:{listener.getsockname()[1]}"
             finally:
                 listener.shutdown(socket.SHUT_RDWR)
 

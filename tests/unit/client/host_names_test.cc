@@ -1,9 +1,6 @@
 // Look-ups that take their time, and who does not wait for them.
 #include "engine/client/host_names.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-
 #include <atomic>
 #include <memory>
 #include <string>
@@ -20,6 +17,8 @@ namespace {
 
 constexpr int64_t kPatienceNs = 20'000'000'000;
 
+SocketAddress Literal(const std::string& host) { return *ToSocketAddress({"", host, 0}); }
+
 // A resolver that answers 10.0.0.N when it is let, N being how often it was asked.
 class Resolver {
  public:
@@ -28,12 +27,7 @@ class Resolver {
     ++asked_;
     while (!answers_) changed_.Wait(mutex_);
     if (!failure_.ok()) return failure_;
-    SocketAddress address;
-    auto& ip = reinterpret_cast<sockaddr_in&>(address.storage);
-    ip.sin_family = AF_INET;
-    ip.sin_addr.s_addr = htonl(0x0a000000u + static_cast<uint32_t>(asked_));
-    address.size = sizeof(ip);
-    return address;
+    return Literal("10.0.0." + std::to_string(asked_));
   }
   void Answer(absl::Status failure = absl::OkStatus()) {
     MutexLock lock(mutex_);
@@ -124,6 +118,25 @@ TEST_F(HostNamesTest, MetadataIsAppliedWithoutWaiting) {
   ASSERT_TRUE(Await().ok());
   EXPECT_TRUE(ApplyMetadata(response, "t", hosts_, &cluster).ok());
   EXPECT_EQ(cluster.LeaderOf(0)->ToString(), "10.0.0.1:9092");
+}
+
+TEST(SeveralAddressesTest, Ipv4ComesFirstUntilItFails) {
+  HostNames hosts = HostNames::WithAllAddresses([](const std::string&) {
+    return HostNames::Addresses{Literal("fd00::1"), Literal("10.0.0.2"), Literal("10.0.0.1")};
+  });
+  const std::atomic<bool> interrupted{false};
+  const auto first = [&] { return *hosts.Await("broker.example", 7, kPatienceNs, interrupted); };
+  EXPECT_EQ(first().ToString(), "10.0.0.2:7");
+  const std::shared_ptr<HostAddresses> all = first().all;
+  all->OnFailed(0);
+  all->OnFailed(0);  // of a connection that began at the same time
+  EXPECT_EQ(first().ToString(), "10.0.0.1:7");
+  all->OnFailed(1);
+  EXPECT_EQ(first().ToString(), "[fd00::1]:7");
+  all->OnFailed(2);
+  EXPECT_EQ(first().ToString(), "10.0.0.2:7");
+  EXPECT_TRUE(all->Equals({Literal("10.0.0.1"), Literal("fd00::1"), Literal("10.0.0.2")}));
+  EXPECT_FALSE(all->Equals({Literal("10.0.0.1"), Literal("fd00::1"), Literal("10.0.0.3")}));
 }
 
 TEST(SystemNamesTest, AreFoundOrRefusedWithTheirName) {

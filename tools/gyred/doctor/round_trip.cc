@@ -162,11 +162,16 @@ bool RoundTrip::Take(const Step& step) {
 
 RoundTrip::Outcome RoundTrip::Resolve() {
   GYRE_ASSIGN_OR_RETURN(bootstrap_, LookUp(options_.host, options_.port));
-  return absl::StrCat(options_.host, " is ", bootstrap_.host());
+  std::string hosts = bootstrap_.host();
+  for (size_t i = 1; bootstrap_.all != nullptr && i < bootstrap_.all->size(); ++i) {
+    absl::StrAppend(&hosts, ", ", bootstrap_.all->At(i, options_.port).host());
+  }
+  return absl::StrCat(options_.host, " is ", hosts);
 }
 
 RoundTrip::Outcome RoundTrip::Connect() {
   GYRE_RETURN_IF_ERROR(client_.ConnectTo(bootstrap_));
+  bootstrap_ = client_.peer();
   const bool logs_in =
       client_.options().security != nullptr && client_.options().security->logs_in();
   return absl::StrCat(bootstrap_.ToString(), " accepts the ", logs_in ? "login" : "connection");
