@@ -81,7 +81,11 @@ gyre_cc_library(
 gyre_cc_library(
     name = "client_options",
     hdrs = ["client_options.h"],
-    deps = ["//engine/network:connector"],
+    deps = [
+        ":host_names",
+        "//engine/network:connector",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(

@@ -45,8 +45,7 @@ Channel::~Channel() {
 
 void Channel::Turn(int64_t now_ns) {
   if (state_ == State::kDown && now_ns >= retry_at_ns_) {
-    absl::StatusOr<ConnectionHandle> connection =
-        connector_.Connect(peer_, options_.NewLayer(peer_.name), peer_.all);
+    absl::StatusOr<ConnectionHandle> connection = options_.Connect(connector_, peer_);
     retry_at_ns_ = now_ns + kLongestPauseNs;
     if (!connection.ok()) return;
     connection_ = *connection;

@@ -8,6 +8,9 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/statusor.h"
+#include "engine/client/host_names.h"
+#include "engine/network/connector.h"
 #include "engine/network/connector_layer.h"
 
 namespace gyre {
@@ -30,6 +33,10 @@ struct ClientOptions {
 
   std::unique_ptr<ConnectorLayer> NewLayer(const std::string& host) const {
     return security == nullptr ? nullptr : security->NewLayer(host, client_id);
+  }
+  absl::StatusOr<ConnectionHandle> Connect(Connector& connector, const NamedAddress& peer) const {
+    if (peer.addresses == nullptr) return connector.Connect(peer, NewLayer(peer.name));
+    return connector.ConnectToOneOf(peer.addresses, NewLayer(peer.name));
   }
 };
 

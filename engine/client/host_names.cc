@@ -1,6 +1,7 @@
 #include "engine/client/host_names.h"
 
 #include <netdb.h>
+#include <netinet/in.h>
 
 #include <algorithm>
 #include <cstring>
@@ -42,6 +43,15 @@ absl::StatusOr<HostNames::Addresses> AddressInfo(const std::string& host, int fl
 
 bool IsIpv4(const SocketAddress& address) { return address.storage.ss_family == AF_INET; }
 
+SocketAddress WithPort(SocketAddress address, uint16_t port) {
+  if (IsIpv4(address)) {
+    reinterpret_cast<sockaddr_in*>(&address.storage)->sin_port = htons(port);
+  } else {
+    reinterpret_cast<sockaddr_in6*>(&address.storage)->sin6_port = htons(port);
+  }
+  return address;
+}
+
 absl::Status NotYet(const std::string& host) {
   return absl::UnavailableError(absl::StrCat("\"", host, "\": its address is being looked up"));
 }
@@ -51,19 +61,26 @@ absl::Status NotYet(const std::string& host) {
 struct HostNames::Known {
   struct Host {
     // Requires addresses.
-    NamedAddress Named(const std::string& name, uint16_t port) const {
-      return {addresses->At(addresses->first_index(), port), name,
-              addresses->size() > 1 ? addresses : nullptr, failure};
+    NamedAddress Named(const std::string& name, uint16_t port) {
+      std::shared_ptr<HostAddresses>& server = by_port[port];
+      if (server == nullptr) {
+        Addresses with_port = addresses;
+        for (SocketAddress& each : with_port) each = WithPort(each, port);
+        server = std::make_shared<HostAddresses>(std::move(with_port));
+      }
+      return {server->all()[server->first_index()], name, server, failure};
     }
-    // Unchanged addresses keep their object, which knows the address to begin with.
     void SetAddresses(Addresses found) {
-      if (addresses != nullptr && addresses->Equals(found)) return;
+      // Name servers vary the order, and each port is to keep the address that works.
+      if (std::ranges::is_permutation(addresses, found, {}, KeyOf, KeyOf)) return;
       std::ranges::stable_partition(found, IsIpv4);
-      addresses = std::make_shared<HostAddresses>(std::move(found));
+      addresses = std::move(found);
+      by_port.clear();
     }
 
     bool under_way = false;
-    std::shared_ptr<HostAddresses> addresses;
+    Addresses addresses;
+    std::map<uint16_t, std::shared_ptr<HostAddresses>> by_port;
     absl::Status failure;  // of the last look-up
     int64_t looked_up_ns = 0;
   };
@@ -71,7 +88,8 @@ struct HostNames::Known {
   explicit Known(LookUpAll look_up_host) : look_up(std::move(look_up_host)) {}
 
   // Returns the host's entry. Starts a look-up unless the entry has a fresh address.
-  static Host Ask(const std::shared_ptr<Known>& known, const std::string& host);
+  static Host& Ask(const std::shared_ptr<Known>& known, const std::string& host)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(known->mutex);
 
   const LookUpAll look_up;
   Mutex mutex;
@@ -79,12 +97,11 @@ struct HostNames::Known {
   std::map<std::string, Host> hosts ABSL_GUARDED_BY(mutex);
 };
 
-HostNames::Known::Host HostNames::Known::Ask(const std::shared_ptr<Known>& known,
-                                             const std::string& host) {
-  MutexLock lock(known->mutex);
+HostNames::Known::Host& HostNames::Known::Ask(const std::shared_ptr<Known>& known,
+                                              const std::string& host) {
   Host& entry = known->hosts[host];
   const int64_t now_ns = Clock::Real().NowNs();
-  const bool fresh = entry.addresses != nullptr && now_ns - entry.looked_up_ns < kFreshNs;
+  const bool fresh = !entry.addresses.empty() && now_ns - entry.looked_up_ns < kFreshNs;
   if (entry.under_way || fresh) return entry;
   absl::StatusOr<Thread> thread = Thread::Start([known, host] {
     absl::StatusOr<Addresses> found = known->look_up(host);
@@ -122,9 +139,10 @@ HostNames HostNames::WithAllAddresses(LookUpAll look_up) {
 
 absl::StatusOr<NamedAddress> HostNames::Find(const std::string& host, uint16_t port) {
   const absl::StatusOr<Addresses> literal = AddressInfo(host, AI_NUMERICHOST);
-  if (literal.ok()) return NamedAddress{HostAddresses(*literal).At(0, port), host};
-  const Known::Host known = Known::Ask(known_, host);
-  if (known.addresses != nullptr) return known.Named(host, port);
+  if (literal.ok()) return NamedAddress{WithPort(literal->front(), port), host};
+  const MutexLock lock(known_->mutex);
+  Known::Host& known = Known::Ask(known_, host);
+  if (!known.addresses.empty()) return known.Named(host, port);
   return known.failure.ok() ? NotYet(host) : known.failure;
 }
 
@@ -135,8 +153,8 @@ absl::StatusOr<NamedAddress> HostNames::Await(const std::string& host, uint16_t 
   absl::StatusOr<NamedAddress> found = Find(host, port);
   while (!found.ok()) {
     MutexLock lock(known_->mutex);
-    const Known::Host& entry = known_->hosts[host];
-    if (entry.addresses != nullptr) return entry.Named(host, port);
+    Known::Host& entry = known_->hosts[host];
+    if (!entry.addresses.empty()) return entry.Named(host, port);
     if (!entry.under_way) return entry.failure;
     if (interrupted.load(std::memory_order_relaxed)) return absl::CancelledError("interrupted");
     if (Clock::Real().NowNs() >= deadline_ns) {

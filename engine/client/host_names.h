@@ -24,8 +24,8 @@ namespace gyre {
 // One address of a host, with the name that TLS looks for in the certificate.
 struct NamedAddress : SocketAddress {
   std::string name;
-  // For Connector::Connect. Null if the host has only this address.
-  std::shared_ptr<HostAddresses> all = nullptr;
+  // All addresses of the name; null for a literal.
+  std::shared_ptr<HostAddresses> addresses = nullptr;
   // Not OK if the addresses are old, because a later look-up has failed.
   absl::Status look_up_failure = absl::OkStatus();
 };

@@ -50,8 +50,7 @@ absl::Status SyncClient::ConnectTo(const NamedAddress& peer) {
   peer_ = peer;
   connected_ = false;
   closed_ = absl::OkStatus();
-  GYRE_ASSIGN_OR_RETURN(connection_,
-                        connector_->Connect(peer, options_.NewLayer(peer.name), peer.all));
+  GYRE_ASSIGN_OR_RETURN(connection_, options_.Connect(*connector_, peer));
   return Await([this] { return connected_; }, "the connect");
 }
 

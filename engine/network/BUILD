@@ -23,13 +23,9 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "host_addresses",
-    srcs = ["host_addresses.cc"],
     hdrs = ["host_addresses.h"],
     visibility = USERS,
-    deps = [
-        ":endpoint",
-        "//tools/third_party:glog",
-    ],
+    deps = [":endpoint"],
 )
 
 gyre_cc_library(

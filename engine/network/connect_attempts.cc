@@ -6,29 +6,41 @@
 #include "absl/strings/str_cat.h"
 
 namespace gyre {
+namespace {
 
-ConnectAttempts::ConnectAttempts(std::shared_ptr<HostAddresses> host, uint16_t port,
-                                 int64_t connect_timeout_ns)
-    : host_(std::move(host)), port_(port) {
-  // Above most round trips, and well below the deadlines of the calls that wait for a connection.
-  constexpr int64_t kFirstTimeLimitNs = 250'000'000;
-  const int64_t time_limit_ns = std::min(kFirstTimeLimitNs, connect_timeout_ns / 8);
-  const size_t first_index = host_->first_index();
-  for (size_t i = 0; i < host_->size(); ++i) {
-    left_.push_back({(first_index + i) % host_->size(), time_limit_ns});
+// Above most round trips, and well below the deadlines of the calls that wait for a connection.
+constexpr int64_t kFirstTimeLimitNs = 250'000'000;
+// Bounds the time in which a silent address hides one that has come back.
+constexpr int64_t kMaxTimeLimitNs = 2'000'000'000;
+constexpr size_t kMaxNamedRefusalCount = 4;
+
+}  // namespace
+
+ConnectAttempts::ConnectAttempts(std::shared_ptr<HostAddresses> host, int64_t connect_timeout_ns)
+    : host_(std::move(host)),
+      index_(host_->first_index()),
+      time_limit_ns_(std::min(kFirstTimeLimitNs, connect_timeout_ns / 8)) {}
+
+bool ConnectAttempts::TryNextAfterRefusal(const absl::Status& why) {
+  const size_t address_count = host_->all().size();
+  if (++refused_in_a_row_count_ == address_count) return false;
+  if (ended_count_ < std::min(address_count, kMaxNamedRefusalCount)) {
+    absl::StrAppend(&refusals_, why.message(), ", then ");
   }
+  Next();
+  return true;
 }
 
-void ConnectAttempts::OnRefused(const absl::Status& why) {
-  OnUnanswered();
-  absl::StrAppend(&refusals_, why.message(), ", then ");
-  left_.erase(left_.begin());
+void ConnectAttempts::NextAfterSilence() {
+  refused_in_a_row_count_ = 0;
+  time_limit_ns_ = std::min(2 * time_limit_ns_, kMaxTimeLimitNs);
+  Next();
 }
 
-void ConnectAttempts::OnSilent() {
-  OnUnanswered();
-  left_.front().time_limit_ns *= 2;
-  std::ranges::rotate(left_, left_.begin() + 1);
+void ConnectAttempts::Next() {
+  MarkFailed();
+  ++ended_count_;
+  index_ = host_->IndexAfter(index_);
 }
 
 absl::Status ConnectAttempts::WithRefusals(const absl::Status& why) const {

@@ -1,9 +1,8 @@
-// The order in which one outgoing connection tries the addresses of its host. An address that
-// refuses drops out. A silent address goes to the back, and gets twice the time at its next
-// attempt, so that a distant host is reached too.
+// The attempts of one outgoing connection, which go round a server's addresses until one accepts
+// or all refuse in a row. A refusing address stays in the round while another is silent, because
+// the refusing one may belong to a server that is restarting.
 //
 // Threads: its connector's owner.
-// Invariant: at least one address is left.
 #ifndef GYRE_ENGINE_NETWORK_CONNECT_ATTEMPTS_H_
 #define GYRE_ENGINE_NETWORK_CONNECT_ATTEMPTS_H_
 
@@ -11,7 +10,6 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/network/endpoint.h"
@@ -21,32 +19,31 @@ namespace gyre {
 
 class ConnectAttempts {
  public:
-  ConnectAttempts(std::shared_ptr<HostAddresses> host, uint16_t port, int64_t connect_timeout_ns);
+  ConnectAttempts(std::shared_ptr<HostAddresses> host, int64_t connect_timeout_ns);
 
-  // Of the present attempt. Its time limit holds only if another address is left.
-  SocketAddress address() const { return host_->At(left_.front().index, port_); }
-  int64_t time_limit_ns() const { return left_.front().time_limit_ns; }
-  bool has_other_address() const { return left_.size() > 1; }
+  // Of the present attempt.
+  const SocketAddress& address() const { return host_->all()[index_]; }
+  int64_t time_limit_ns() const { return time_limit_ns_; }
 
-  // Both begin the next attempt, and require has_other_address().
-  void OnRefused(const absl::Status& why);
-  void OnSilent();
+  // Begins the next attempt. False if every address has refused.
+  bool TryNextAfterRefusal(const absl::Status& why);
+  // Begins the next attempt, with twice the time, so that a distant server is reached too.
+  void NextAfterSilence();
   void OnAccepted() { refusals_.clear(); }
-  // The connection ends before its first frame, so the next connection begins elsewhere.
-  void OnUnanswered() { host_->OnFailed(left_.front().index); }
+  // Lets the next connection begin behind the present address.
+  void MarkFailed() { host_->OnFailed(index_); }
 
-  // Puts the refusals of other addresses in front of the message, unless an address has accepted.
+  // Puts the first refusals in front of the message, unless an address has accepted.
   absl::Status WithRefusals(const absl::Status& why) const;
 
  private:
-  struct Attempt {
-    size_t index;
-    int64_t time_limit_ns;
-  };
+  void Next();
 
   const std::shared_ptr<HostAddresses> host_;
-  const uint16_t port_;
-  std::vector<Attempt> left_;
+  size_t index_;
+  int64_t time_limit_ns_;
+  size_t ended_count_ = 0;
+  size_t refused_in_a_row_count_ = 0;
   std::string refusals_;
 };
 

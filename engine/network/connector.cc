@@ -110,18 +110,27 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
 
 absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
                                                     std::unique_ptr<ConnectorLayer> layer) {
-  return Connect(peer, std::move(layer), nullptr);
+  GYRE_ASSIGN_OR_RETURN(const int fd, OpenSocket(peer));
+  const ConnectionHandle connection = AddConnection(fd, std::move(layer));
+  Slot& slot = *slots_[connection.slot];
+  slot.peer = peer;
+  StartConnect(slot, connection.slot);
+  return connection;
 }
 
-absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
-                                                    std::unique_ptr<ConnectorLayer> layer,
-                                                    const std::shared_ptr<HostAddresses>& host) {
-  std::unique_ptr<ConnectAttempts> attempts;
-  if (host != nullptr) {
-    attempts = std::make_unique<ConnectAttempts>(host, peer.port(), options_.connect_timeout_ns);
-  }
-  SocketAddress address = peer;
-  GYRE_ASSIGN_OR_RETURN(const int fd, OpenSocket(address, attempts.get()));
+absl::StatusOr<ConnectionHandle> Connector::ConnectToOneOf(std::shared_ptr<HostAddresses> host,
+                                                           std::unique_ptr<ConnectorLayer> layer) {
+  if (host->all().size() == 1) return Connect(host->all().front(), std::move(layer));
+  auto attempts = std::make_unique<ConnectAttempts>(std::move(host), options_.connect_timeout_ns);
+  GYRE_ASSIGN_OR_RETURN(const int fd, OpenSocket(*attempts));
+  const ConnectionHandle connection = AddConnection(fd, std::move(layer));
+  Slot& slot = *slots_[connection.slot];
+  slot.attempts = std::move(attempts);
+  StartAttempt(slot, connection.slot);
+  return connection;
+}
+
+ConnectionHandle Connector::AddConnection(int fd, std::unique_ptr<ConnectorLayer> layer) {
   if (free_slots_.empty()) {
     free_slots_.push_back(static_cast<uint32_t>(slots_.size()));
     slots_.push_back(std::make_unique<Slot>());
@@ -139,11 +148,10 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
   slot.watch = Watch::kNone;
   slot.max_payload_bytes = INT64_MAX;
   slot.send_failure = absl::OkStatus();
-  slot.peer = address;
-  slot.attempts = std::move(attempts);
+  slot.has_sent = false;
+  slot.is_silent = false;
   slot.awaits_layer = layer != nullptr;
   slot.layer = std::move(layer);
-  StartAttempt(slot, index);
   const ConnectionHandle connection = {index, slot.generation};
   connect_deadlines_.push_back({connection, clock_.NowNs() + options_.connect_timeout_ns});
   return connection;
@@ -159,6 +167,7 @@ SocketAddress Connector::peer(ConnectionHandle connection) const {
 bool Connector::Send(ConnectionHandle connection, std::string bytes) {
   Slot* const slot = Find(connection);
   if (slot == nullptr || slot->finishes_sending) return false;
+  slot->has_sent = true;
   if (slot->layer != nullptr) {
     slot->layer->Send(std::move(bytes));
     bytes = slot->layer->TakeOutput();
@@ -462,35 +471,35 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
 
 // --- connecting and closing ---------------------------------------------------------
 
-absl::StatusOr<int> Connector::OpenSocket(SocketAddress& peer, ConnectAttempts* attempts) {
+absl::StatusOr<int> Connector::OpenSocket(const SocketAddress& peer) {
+  const IoResult opened = ring_.OpenSocket(peer.storage.ss_family);
+  if (!opened.ok()) {
+    return PeerError(absl::StatusCode::kResourceExhausted, peer,
+                     absl::StrCat("socket: ", std::strerror(opened.error())));
+  }
+  const int fd = opened.bytes();
+  const int on = 1;
+  ring_.SetSocketOption(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  return fd;
+}
+
+absl::StatusOr<int> Connector::OpenSocket(ConnectAttempts& attempts) {
   for (;;) {
-    if (attempts != nullptr) peer = attempts->address();
-    const IoResult opened = ring_.OpenSocket(peer.storage.ss_family);
-    if (opened.ok()) {
-      const int on = 1;
-      ring_.SetSocketOption(opened.bytes(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-      return opened.bytes();
-    }
-    absl::Status failure = PeerError(absl::StatusCode::kResourceExhausted, peer,
-                                     absl::StrCat("socket: ", std::strerror(opened.error())));
-    // The kernel may lack one family.
-    if (attempts == nullptr || !attempts->has_other_address()) return failure;
-    attempts->OnRefused(failure);
+    absl::StatusOr<int> fd = OpenSocket(attempts.address());
+    if (fd.ok() || !attempts.TryNextAfterRefusal(fd.status())) return fd;
   }
 }
 
 void Connector::StartAttempt(Slot& slot, uint32_t index) {
+  slot.peer = slot.attempts->address();
   slot.is_silent = false;
-  slot.attempt_ends_ns = 0;
-  if (slot.attempts != nullptr && slot.attempts->has_other_address()) {
-    slot.attempt_ends_ns = clock_.NowNs() + slot.attempts->time_limit_ns();
-    attempt_deadlines_.insert({slot.attempt_ends_ns, {index, slot.generation}});
-  }
+  slot.attempt_ends_ns = clock_.NowNs() + slot.attempts->time_limit_ns();
+  attempt_deadlines_.insert({slot.attempt_ends_ns, {index, slot.generation}});
   StartConnect(slot, index);
 }
 
 void Connector::StartNextAttempt(Slot& slot, uint32_t index) {
-  const absl::StatusOr<int> fd = OpenSocket(slot.peer, slot.attempts.get());
+  const absl::StatusOr<int> fd = OpenSocket(*slot.attempts);
   if (!fd.ok()) return Fail(index, absl::UnavailableError(fd.status().message()));
   ring_.Close(std::exchange(slot.fd, *fd));
   StartAttempt(slot, index);
@@ -506,15 +515,15 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
   if (uring::NotBegun(result)) {
     // The connect's deadline bounds how often.
     if (!slot.is_silent) return StartConnect(slot, index);
-    slot.attempts->OnSilent();
+    slot.attempts->NextAfterSilence();
     return StartNextAttempt(slot, index);
   }
   // A peer may accept, write and reset before this completion is made.
   const bool was_accepted = result.ok() || result.error() == ECONNRESET || result.error() == EPIPE;
   if (!was_accepted) {
     const absl::Status why = SystemError(slot.peer, "connect", result);
-    if (slot.attempts == nullptr || !slot.attempts->has_other_address()) return Fail(index, why);
-    slot.attempts->OnRefused(why);
+    if (slot.attempts == nullptr || !slot.attempts->TryNextAfterRefusal(why))
+      return Fail(index, why);
     return StartNextAttempt(slot, index);
   }
   if (slot.attempts != nullptr) slot.attempts->OnAccepted();
@@ -535,7 +544,10 @@ void Connector::Fail(uint32_t index, const absl::Status& why) {
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
   absl::Status reason = slot.layer == nullptr ? why : Explained(why, *slot.layer, slot.peer);
-  if (slot.attempts != nullptr) reason = slot.attempts->WithRefusals(reason);
+  if (slot.attempts != nullptr) {
+    slot.attempts->MarkFailed();
+    reason = slot.attempts->WithRefusals(reason);
+  }
   BeginClose(slot, index);
   events_.OnClosed(connection, reason);
 }
@@ -543,12 +555,14 @@ void Connector::Fail(uint32_t index, const absl::Status& why) {
 void Connector::Close(ConnectionHandle connection, bool reset) {
   Slot* const slot = Find(connection);
   if (slot == nullptr) return;
+  if (slot->attempts != nullptr && (slot->has_sent || slot->awaits_layer))
+    slot->attempts->MarkFailed();
   slot->reset = reset;
   BeginClose(*slot, connection.slot);
 }
 
 void Connector::BeginClose(Slot& slot, uint32_t index) {
-  if (slot.attempts != nullptr) std::exchange(slot.attempts, nullptr)->OnUnanswered();
+  slot.attempts = nullptr;
   if (slot.state == State::kConnecting) {
     Cancel(OpKind::kConnect, slot, index);
   } else if (slot.reset) {
@@ -684,7 +698,7 @@ void Connector::CheckSlot(const Slot& slot, uint32_t index) const {
       return;
     case State::kConnecting:
       CHECK(slot.in_flight_count > 0 && !slot.receiving && !slot.sending);
-      CHECK(!slot.is_silent || slot.attempts->has_other_address());
+      CHECK(!slot.is_silent || slot.attempts != nullptr);
       break;
     case State::kOpen:
       CHECK(slot.receiving || slot.paused) << "no receive is armed";

@@ -95,12 +95,11 @@ class Connector {
   // established, and OnClosed may carry the layer's failure.
   absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
                                            std::unique_ptr<ConnectorLayer> layer);
-  // The same to `peer`'s port at the first address of `host` that accepts, unless `host` is null.
-  // All addresses share the connect's deadline. After a connection that ends without a frame,
-  // the next one begins with another address.
-  absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
-                                           std::unique_ptr<ConnectorLayer> layer,
-                                           const std::shared_ptr<HostAddresses>& host);
+  // The same to the first address of `host` that accepts. All addresses share the connect's
+  // deadline. If the connection fails before its first frame, or is closed while it waits for that
+  // frame, the next connection begins with another address.
+  absl::StatusOr<ConnectionHandle> ConnectToOneOf(std::shared_ptr<HostAddresses> host,
+                                                  std::unique_ptr<ConnectorLayer> layer);
   // The address that has accepted, or that is being tried. Empty if the connection is gone.
   SocketAddress peer(ConnectionHandle connection) const;
   // A larger frame ends the connection with DATA_LOSS, unless the frame arrives in one piece.
@@ -147,6 +146,7 @@ class Connector {
     bool reset = false;
     bool paused = false;
     bool receiving = false;  // a receive is armed
+    bool has_sent = false;   // Send was called
     bool finishes_sending = false;
     bool sending = false;  // a send is under way, or waits for room in the socket
     Watch watch = Watch::kNone;
@@ -156,7 +156,7 @@ class Connector {
     uint32_t in_flight_count = 0;  // operations that the kernel holds
     SocketAddress peer;
     std::unique_ptr<ConnectAttempts> attempts;  // with several addresses, until the first frame
-    int64_t attempt_ends_ns = 0;                // its key in attempt_deadlines_; 0: none
+    int64_t attempt_ends_ns = 0;                // its key in attempt_deadlines_
     bool is_silent = false;                     // the connect is cancelled for the next address
     std::unique_ptr<ConnectorLayer> layer;
     bool awaits_layer = false;      // OnConnected is still owed
@@ -178,8 +178,11 @@ class Connector {
   uring::Token TokenFor(uring::OpKind kind, const Slot& slot, uint32_t index) const;
   void Cancel(uring::OpKind kind, Slot& slot, uint32_t index);
   void ArmReceive(Slot& slot, uint32_t index);
-  // Moves `attempts`, which may be null, and `peer` past the addresses that get no socket.
-  absl::StatusOr<int> OpenSocket(SocketAddress& peer, ConnectAttempts* attempts);
+  absl::StatusOr<int> OpenSocket(const SocketAddress& peer);
+  // Goes past the addresses that get no socket, as in a kernel that lacks one family.
+  absl::StatusOr<int> OpenSocket(ConnectAttempts& attempts);
+  // Takes a slot for the socket. The caller starts the connect.
+  ConnectionHandle AddConnection(int fd, std::unique_ptr<ConnectorLayer> layer);
   void StartAttempt(Slot& slot, uint32_t index);
   void StartNextAttempt(Slot& slot, uint32_t index);
   void StartConnect(Slot& slot, uint32_t index);

@@ -1,5 +1,5 @@
-// The addresses of one host name, and the one with which a connect begins. All connections to the
-// host share the object, so that an address that fails delays only the first of them.
+// The addresses at which one server may listen, and the one with which a connect begins. All
+// connections to the server share the object, so a later one does not wait for a failed address.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_NETWORK_HOST_ADDRESSES_H_
@@ -7,7 +7,7 @@
 
 #include <atomic>
 #include <cstddef>
-#include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "engine/network/endpoint.h"
@@ -16,17 +16,17 @@ namespace gyre {
 
 class HostAddresses {
  public:
-  // At least one address, with any port.
-  explicit HostAddresses(std::vector<SocketAddress> addresses);
+  // At least one address.
+  explicit HostAddresses(std::vector<SocketAddress> addresses) : addresses_(std::move(addresses)) {}
 
-  size_t size() const { return addresses_.size(); }
-  SocketAddress At(size_t index, uint16_t port) const;
-  // Ignores the order, which name servers vary.
-  bool Equals(const std::vector<SocketAddress>& addresses) const;
-
+  const std::vector<SocketAddress>& all() const { return addresses_; }
   size_t first_index() const { return first_index_.load(std::memory_order_relaxed); }
+  size_t IndexAfter(size_t index) const { return (index + 1) % addresses_.size(); }
+
   // If connects begin with that address, they begin with the next one from now on.
-  void OnFailed(size_t index);
+  void OnFailed(size_t index) {
+    first_index_.compare_exchange_strong(index, IndexAfter(index), std::memory_order_relaxed);
+  }
 
  private:
   const std::vector<SocketAddress> addresses_;

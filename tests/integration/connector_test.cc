@@ -178,9 +178,9 @@ TEST_P(ConnectorTest, QueuedBytesReachTheFirstAddressThatAccepts) {
   ASSERT_TRUE(connector_->Connect(at("127.0.0.3")).ok());  // fills the queue
   ASSERT_TRUE(Await([&] { return connected_ == 1; }));
   const ConnectionHandle connection =
-      *connector_->Connect(at("127.0.0.2"), nullptr,
-                           std::make_shared<HostAddresses>(
-                               std::vector{at("127.0.0.2"), at("127.0.0.3"), at("127.0.0.1")}));
+      *connector_->ConnectToOneOf(std::make_shared<HostAddresses>(std::vector{
+                                      at("127.0.0.2"), at("127.0.0.3"), at("127.0.0.1")}),
+                                  nullptr);
   connector_->Send(connection, Framed("early"));
   ASSERT_TRUE(Await([&] { return frame_count_ == 1 || !closed_.empty(); }));
   ASSERT_TRUE(closed_.empty()) << closed_[0];

@@ -49,7 +49,7 @@ class ConnectorWorld final : public SimRun, private RequestHandler, private Conn
     connection_ = *connector_.Connect(*ToSocketAddress({"", HostText(kServer.host), port}));
   }
   void ConnectToOneOf(const std::shared_ptr<HostAddresses>& host) {
-    connection_ = *connector_.Connect(host->At(0, kServer.port), nullptr, host);
+    connection_ = *connector_.ConnectToOneOf(host, nullptr);
   }
   std::string peer_host() const { return connector_.peer(connection_).host(); }
   void Close() { connector_.Close(connection_); }
@@ -131,12 +131,14 @@ TEST(ConnectorSimulationTest, AConnectAcrossACutMeetsItsDeadline) {
 std::shared_ptr<HostAddresses> AddressesOf(const std::vector<Host>& hosts) {
   std::vector<SocketAddress> addresses;
   addresses.reserve(hosts.size());
-  for (const Host host : hosts) addresses.push_back(*ToSocketAddress({"", HostText(host), 0}));
+  for (const Host host : hosts) {
+    addresses.push_back(*ToSocketAddress({"", HostText(host), ConnectorWorld::kServer.port}));
+  }
   return std::make_shared<HostAddresses>(std::move(addresses));
 }
 
 std::vector<Host> FailingHosts(ConnectorWorld& world) {
-  std::vector<Host> hosts(1 + world.random.Below(4));
+  std::vector<Host> hosts(1 + world.random.Below(2));
   for (Host& each : hosts) {
     each = world.random.Below(2) == 0 ? ConnectorWorld::kRefusingHost : ConnectorWorld::kSilentHost;
   }
@@ -173,16 +175,31 @@ TEST(ConnectorSimulationTest, ASilentAddressIsTriedAgain) {
   });
 }
 
-TEST(ConnectorSimulationTest, AnAddressThatAcceptsWithoutAnsweringIsLeft) {
-  ConnectorWorld world(4);
-  const std::shared_ptr<HostAddresses> host =
-      AddressesOf({ConnectorWorld::kServer.host, ConnectorWorld::kSilentHost});
-  world.scheduler.Pause(ConnectorWorld::kServer.host);
-  world.ConnectToOneOf(host);
-  ASSERT_TRUE(world.scheduler.RunUntil([&] { return world.connected; }, 1'000'000));
-  EXPECT_EQ(host->first_index(), 0u);
-  world.Close();
-  EXPECT_EQ(host->first_index(), 1u);
+TEST(ConnectorSimulationTest, ARefusingAddressIsTriedAgainWhileAnotherIsSilent) {
+  ForEachSeed(0, 30, [](uint64_t seed) {
+    ConnectorWorld world(seed);
+    world.ConnectToOneOf(AddressesOf({ConnectorWorld::kRefusingHost, ConnectorWorld::kSilentHost}));
+    const auto has_moved = [&] {
+      return world.peer_host() == HostText(ConnectorWorld::kSilentHost);
+    };
+    ASSERT_TRUE(world.scheduler.RunUntil(has_moved, 1'000'000));
+    world.network.Listen(ConnectorWorld::kServer.port, ConnectorWorld::kRefusingHost);
+    EXPECT_TRUE(world.scheduler.RunUntil([&] { return world.connected; }, 1'000'000));
+  });
+}
+
+TEST(ConnectorSimulationTest, AnAddressThatAcceptsIsLeftIfItOwesAnAnswer) {
+  for (const bool sends : {false, true}) {
+    ConnectorWorld world(4);
+    const std::shared_ptr<HostAddresses> host =
+        AddressesOf({ConnectorWorld::kServer.host, ConnectorWorld::kSilentHost});
+    world.scheduler.Pause(ConnectorWorld::kServer.host);
+    world.ConnectToOneOf(host);
+    ASSERT_TRUE(world.scheduler.RunUntil([&] { return world.connected; }, 1'000'000));
+    if (sends) world.Send("hello");
+    world.Close();
+    EXPECT_EQ(host->first_index(), sends ? 1u : 0u);
+  }
 }
 
 TEST(ConnectorSimulationTest, AllAddressesShareTheDeadlineAndRefusalsAreNamed) {

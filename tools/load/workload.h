@@ -38,8 +38,7 @@ struct Part {
 
   // Connects to the addresses in turn, by `number`.
   absl::StatusOr<ConnectionHandle> Connect(Connector& connector, size_t number) const {
-    const NamedAddress& peer = addresses[number % addresses.size()];
-    return connector.Connect(peer, client.NewLayer(peer.name), peer.all);
+    return client.Connect(connector, addresses[number % addresses.size()]);
   }
   const std::vector<std::string>* lines() const {
     return options.payload_file.empty() ? nullptr : &payload_lines;

@@ -157,7 +157,7 @@ void NodeConnection::Connect(int64_t now_ns) {
     return;
   }
   const absl::StatusOr<ConnectionHandle> connection =
-      context_.connector.Connect(*peer, context_.client.NewLayer(peer->name), peer->all);
+      context_.client.Connect(context_.connector, *peer);
   if (!connection.ok()) return Break(absl::UnavailableError(connection.status().message()));
   connection_ = *connection;
   context_.connector.LimitFrames(connection_, options_.max_answer_bytes);

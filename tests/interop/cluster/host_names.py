@@ -49,6 +49,18 @@ def addresses_of_controllers_that_are_silent_or_never_answer_are_left(site):
             check(cluster[1].id in controller.brokers, "the broker is not registered")
 
 
+def call_that_ends_before_its_connection_is_made_names_the_address(site):
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as silent, socket.create_connection(silent.getsockname()):
+        cluster = site.cluster("gyred", quorum=f"localhost:{silent.getsockname()[1]}",
+                               launcher=launcher_with_name(site.scratch, "localhost", "127.0.0.1"))
+        cluster.format()
+        cluster[1].launch()
+        try:
+            cluster[1].await_log("since the connection to 127.0.0.1 is not established")
+        finally:
+            cluster[1].kill()
+
+
 def failed_look_up_is_reported_while_the_old_address_stays_in_use(site):
     with cluster_with_held_calls(site, 2, *THREAD_STARTS) as (controller, cluster, held):
         cluster[1].stop()
@@ -66,4 +78,5 @@ def register(suite):
     suite.add(look_up_that_gets_no_thread_is_reported_and_repeated, follower_tries_each_address_of_its_leaders_name,
               quick=True)
     suite.add(addresses_of_controllers_that_are_silent_or_never_answer_are_left,
+              call_that_ends_before_its_connection_is_made_names_the_address,
               failed_look_up_is_reported_while_the_old_address_stays_in_use)

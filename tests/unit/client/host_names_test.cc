@@ -127,16 +127,15 @@ TEST(SeveralAddressesTest, Ipv4ComesFirstUntilItFails) {
   const std::atomic<bool> interrupted{false};
   const auto first = [&] { return *hosts.Await("broker.example", 7, kPatienceNs, interrupted); };
   EXPECT_EQ(first().ToString(), "10.0.0.2:7");
-  const std::shared_ptr<HostAddresses> all = first().all;
+  const std::shared_ptr<HostAddresses> all = first().addresses;
   all->OnFailed(0);
   all->OnFailed(0);  // of a connection that began at the same time
   EXPECT_EQ(first().ToString(), "10.0.0.1:7");
+  EXPECT_EQ(hosts.Find("broker.example", 8)->ToString(), "10.0.0.2:8");
   all->OnFailed(1);
   EXPECT_EQ(first().ToString(), "[fd00::1]:7");
   all->OnFailed(2);
   EXPECT_EQ(first().ToString(), "10.0.0.2:7");
-  EXPECT_TRUE(all->Equals({Literal("10.0.0.1"), Literal("fd00::1"), Literal("10.0.0.2")}));
-  EXPECT_FALSE(all->Equals({Literal("10.0.0.1"), Literal("fd00::1"), Literal("10.0.0.3")}));
 }
 
 TEST(SystemNamesTest, AreFoundOrRefusedWithTheirName) {

@@ -55,6 +55,11 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "connect_attempts_test",
+    deps = ["//engine/network:connector"],
+)
+
+gyre_cc_test(
     name = "connector_test",
     tags = ["notsan"],
     deps = [

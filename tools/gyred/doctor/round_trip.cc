@@ -162,11 +162,11 @@ bool RoundTrip::Take(const Step& step) {
 
 RoundTrip::Outcome RoundTrip::Resolve() {
   GYRE_ASSIGN_OR_RETURN(bootstrap_, LookUp(options_.host, options_.port));
-  std::string hosts = bootstrap_.host();
-  for (size_t i = 1; bootstrap_.all != nullptr && i < bootstrap_.all->size(); ++i) {
-    absl::StrAppend(&hosts, ", ", bootstrap_.all->At(i, options_.port).host());
-  }
-  return absl::StrCat(options_.host, " is ", hosts);
+  if (bootstrap_.addresses == nullptr)
+    return absl::StrCat(options_.host, " is ", bootstrap_.host());
+  const auto add_host = [](std::string* out, const SocketAddress& each) { *out += each.host(); };
+  return absl::StrCat(options_.host, " is ",
+                      absl::StrJoin(bootstrap_.addresses->all(), ", ", add_host));
 }
 
 RoundTrip::Outcome RoundTrip::Connect() {
