@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/network:endpoint",
         "//engine/network:host_addresses",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

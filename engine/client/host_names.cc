@@ -14,6 +14,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/concurrent/thread.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -60,7 +61,7 @@ absl::Status NotYet(const std::string& host) {
 
 struct HostNames::Known {
   struct Host {
-    // Requires addresses.
+    // `addresses` must not be empty.
     NamedAddress Named(const std::string& name, uint16_t port) {
       std::shared_ptr<HostAddresses>& server = by_port[port];
       if (server == nullptr) {
@@ -71,6 +72,7 @@ struct HostNames::Known {
       return {server->all()[server->first_index()], name, server, failure};
     }
     void SetAddresses(Addresses found) {
+      CHECK(!found.empty());
       // Name servers vary the order, and each port is to keep the address that works.
       if (std::ranges::is_permutation(addresses, found, {}, KeyOf, KeyOf)) return;
       std::ranges::stable_partition(found, IsIpv4);

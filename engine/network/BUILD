@@ -25,7 +25,10 @@ gyre_cc_library(
     name = "host_addresses",
     hdrs = ["host_addresses.h"],
     visibility = USERS,
-    deps = [":endpoint"],
+    deps = [
+        ":endpoint",
+        "//tools/third_party:glog",
+    ],
 )
 
 gyre_cc_library(

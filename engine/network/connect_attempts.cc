@@ -10,8 +10,9 @@ namespace {
 
 // Above most round trips, and well below the deadlines of the calls that wait for a connection.
 constexpr int64_t kFirstTimeLimitNs = 250'000'000;
-// Bounds the time in which a silent address hides one that has come back.
+// Bounds the time for which each silent address hides one that has come back.
 constexpr int64_t kMaxTimeLimitNs = 2'000'000'000;
+// The failure that ends the connect comes on top.
 constexpr size_t kMaxNamedRefusalCount = 4;
 
 }  // namespace
@@ -24,8 +25,8 @@ ConnectAttempts::ConnectAttempts(std::shared_ptr<HostAddresses> host, int64_t co
 bool ConnectAttempts::TryNextAfterRefusal(const absl::Status& why) {
   const size_t address_count = host_->all().size();
   if (++refused_in_a_row_count_ == address_count) return false;
-  if (ended_count_ < std::min(address_count, kMaxNamedRefusalCount)) {
-    absl::StrAppend(&refusals_, why.message(), ", then ");
+  if (ended_count_ < address_count && refusals_.size() < kMaxNamedRefusalCount) {
+    refusals_.emplace_back(why.message());
   }
   Next();
   return true;
@@ -33,18 +34,21 @@ bool ConnectAttempts::TryNextAfterRefusal(const absl::Status& why) {
 
 void ConnectAttempts::NextAfterSilence() {
   refused_in_a_row_count_ = 0;
-  time_limit_ns_ = std::min(2 * time_limit_ns_, kMaxTimeLimitNs);
   Next();
 }
 
 void ConnectAttempts::Next() {
   MarkFailed();
-  ++ended_count_;
   index_ = host_->IndexAfter(index_);
+  if (++ended_count_ % host_->all().size() == 0) {
+    time_limit_ns_ = std::min(2 * time_limit_ns_, kMaxTimeLimitNs);
+  }
 }
 
 absl::Status ConnectAttempts::WithRefusals(const absl::Status& why) const {
-  return {why.code(), absl::StrCat(refusals_, why.message())};
+  std::string message;
+  for (const std::string& refusal : refusals_) absl::StrAppend(&message, refusal, ", then ");
+  return {why.code(), absl::StrCat(message, why.message())};
 }
 
 }  // namespace gyre

@@ -1,6 +1,7 @@
 // The attempts of one outgoing connection, which go round a server's addresses until one accepts
 // or all refuse in a row. A refusing address stays in the round while another is silent, because
-// the refusing one may belong to a server that is restarting.
+// the refusing one may belong to a server that is restarting. The time limit of an attempt grows
+// from round to round, so that a distant server is reached too.
 //
 // Threads: its connector's owner.
 #ifndef GYRE_ENGINE_NETWORK_CONNECT_ATTEMPTS_H_
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/network/endpoint.h"
@@ -25,15 +27,14 @@ class ConnectAttempts {
   const SocketAddress& address() const { return host_->all()[index_]; }
   int64_t time_limit_ns() const { return time_limit_ns_; }
 
-  // Begins the next attempt. False if every address has refused.
+  // Begins the next attempt. False if all addresses have refused in a row.
   bool TryNextAfterRefusal(const absl::Status& why);
-  // Begins the next attempt, with twice the time, so that a distant server is reached too.
   void NextAfterSilence();
   void OnAccepted() { refusals_.clear(); }
-  // Lets the next connection begin behind the present address.
+  // Lets the next connection begin with the next address.
   void MarkFailed() { host_->OnFailed(index_); }
 
-  // Puts the first refusals in front of the message, unless an address has accepted.
+  // Puts refusals of the first round in front of the message, unless an address has accepted.
   absl::Status WithRefusals(const absl::Status& why) const;
 
  private:
@@ -44,7 +45,7 @@ class ConnectAttempts {
   int64_t time_limit_ns_;
   size_t ended_count_ = 0;
   size_t refused_in_a_row_count_ = 0;
-  std::string refusals_;
+  std::vector<std::string> refusals_;
 };
 
 }  // namespace gyre

@@ -522,8 +522,9 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
   const bool was_accepted = result.ok() || result.error() == ECONNRESET || result.error() == EPIPE;
   if (!was_accepted) {
     const absl::Status why = SystemError(slot.peer, "connect", result);
-    if (slot.attempts == nullptr || !slot.attempts->TryNextAfterRefusal(why))
+    if (slot.attempts == nullptr || !slot.attempts->TryNextAfterRefusal(why)) {
       return Fail(index, why);
+    }
     return StartNextAttempt(slot, index);
   }
   if (slot.attempts != nullptr) slot.attempts->OnAccepted();
@@ -555,8 +556,9 @@ void Connector::Fail(uint32_t index, const absl::Status& why) {
 void Connector::Close(ConnectionHandle connection, bool reset) {
   Slot* const slot = Find(connection);
   if (slot == nullptr) return;
-  if (slot->attempts != nullptr && (slot->has_sent || slot->awaits_layer))
+  if (slot->attempts != nullptr && (slot->has_sent || slot->awaits_layer)) {
     slot->attempts->MarkFailed();
+  }
   slot->reset = reset;
   BeginClose(*slot, connection.slot);
 }

@@ -96,8 +96,8 @@ class Connector {
   absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
                                            std::unique_ptr<ConnectorLayer> layer);
   // The same to the first address of `host` that accepts. All addresses share the connect's
-  // deadline. If the connection fails before its first frame, or is closed while it waits for that
-  // frame, the next connection begins with another address.
+  // deadline. The next connection begins with another address if this one gets no frame, and
+  // either fails or is closed after a Send or before its layer is established.
   absl::StatusOr<ConnectionHandle> ConnectToOneOf(std::shared_ptr<HostAddresses> host,
                                                   std::unique_ptr<ConnectorLayer> layer);
   // The address that has accepted, or that is being tried. Empty if the connection is gone.

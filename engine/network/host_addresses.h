@@ -11,13 +11,15 @@
 #include <vector>
 
 #include "engine/network/endpoint.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
 class HostAddresses {
  public:
-  // At least one address.
-  explicit HostAddresses(std::vector<SocketAddress> addresses) : addresses_(std::move(addresses)) {}
+  explicit HostAddresses(std::vector<SocketAddress> addresses) : addresses_(std::move(addresses)) {
+    CHECK(!addresses_.empty());
+  }
 
   const std::vector<SocketAddress>& all() const { return addresses_; }
   size_t first_index() const { return first_index_.load(std::memory_order_relaxed); }

@@ -138,7 +138,7 @@ std::shared_ptr<HostAddresses> AddressesOf(const std::vector<Host>& hosts) {
 }
 
 std::vector<Host> FailingHosts(ConnectorWorld& world) {
-  std::vector<Host> hosts(1 + world.random.Below(2));
+  std::vector<Host> hosts(1 + world.random.Below(4));
   for (Host& each : hosts) {
     each = world.random.Below(2) == 0 ? ConnectorWorld::kRefusingHost : ConnectorWorld::kSilentHost;
   }

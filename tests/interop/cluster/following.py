@@ -30,9 +30,9 @@ def delete_records(cluster, topic, offset):
 
 
 @contextlib.contextmanager
-def cluster_with_held_calls(site, node_id, *names, settings=None):
-    """Two gyred, of which one has those system calls watched."""
-    with HeldCalls(*names) as held, ScriptedController() as controller:
+def cluster_with_held_calls(site, node_id, call, settings=None):
+    """Two gyred, of which one has that system call watched."""
+    with HeldCalls(call) as held, ScriptedController() as controller:
         cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS | (settings or {}))
         cluster.format()
         held.spawn(cluster[node_id].launch)
@@ -210,7 +210,7 @@ def follower_reads_the_uncached_ends_of_several_logs_at_once(site):
 
 def follower_rolls_logs_on_up_to_four_times_the_threads(site):
     count, settings = 48, {"num.recovery.threads.per.data.dir": 2, "log.max.open.files": 512}
-    with cluster_with_held_calls(site, 1, "fsync", settings=settings) as (controller, cluster, syncs):
+    with cluster_with_held_calls(site, 1, "fsync", settings) as (controller, cluster, syncs):
         controller.create_topic("orders", [[2, 1]] * count, rolls.FOR_EVER)
         calls.await_end_offsets(cluster[2], "orders", count, 0)
         calls.produce_to_all(cluster[2], "orders", count, rolls.batch(size=10, days_ago=8))

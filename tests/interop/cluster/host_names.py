@@ -1,7 +1,6 @@
 """gyred finds other nodes by their host names."""
 import socket
 
-from cluster.following import cluster_with_held_calls
 from cluster.scripted_controller import ScriptedController
 from cluster.scripted_quorum import FIRST_ID
 from harness import check
@@ -23,19 +22,26 @@ def look_up_that_gets_no_thread_is_reported_and_repeated(site):
             cluster[1].kill()
 
 
+def bind_named_leader(leader, host):
+    leader.host = host
+    leader.settings |= {"listeners": f"PLAINTEXT://{host}:{leader.port}",
+                        "advertised.listeners": f"PLAINTEXT://leader.test:{leader.port}"}
+
+
+def replicate_a_record(controller, cluster, topic):
+    controller.create_topic(topic, [[1, 2]])
+    controller.await_applied(*cluster.brokers)
+    cluster.produce(topic, [b"value"])
+    check(cluster.await_equal_replicas(topic), "the segments are empty")
+
+
 def follower_tries_each_address_of_its_leaders_name(site):
     launcher = launcher_with_name(site.scratch, "leader.test", "::1", "127.0.0.1", "127.0.0.3")
     with ScriptedController() as controller:
         cluster = site.cluster("gyred gyred", quorum=controller.address(), launcher=launcher)
-        leader = cluster[1]
-        leader.host = "127.0.0.3"
-        leader.settings |= {"listeners": f"PLAINTEXT://{leader.host}:{leader.port}",
-                            "advertised.listeners": f"PLAINTEXT://leader.test:{leader.port}"}
+        bind_named_leader(cluster[1], "127.0.0.3")
         with cluster:
-            controller.create_topic("named", [[1, 2]])
-            controller.await_applied(*cluster.brokers)
-            cluster.produce("named", [b"value"])
-            check(cluster.await_equal_replicas("named"), "the segments are empty")
+            replicate_a_record(controller, cluster, "named")
 
 
 def addresses_of_controllers_that_are_silent_or_never_answer_are_left(site):
@@ -61,17 +67,24 @@ def call_that_ends_before_its_connection_is_made_names_the_address(site):
             cluster[1].kill()
 
 
-def failed_look_up_is_reported_while_the_old_address_stays_in_use(site):
-    with cluster_with_held_calls(site, 2, *THREAD_STARTS) as (controller, cluster, held):
-        cluster[1].stop()
-        cluster[1].settings["advertised.listeners"] = f"PLAINTEXT://localhost:{cluster[1].port}"
-        cluster.start(cluster[1])
-        controller.create_topic("named", [[1, 2]])
-        controller.await_applied(*cluster.brokers)
-        cluster.produce("named", [b"value"])
-        held.refuse("fetcher")
-        cluster[1].kill()
-        cluster[2].await_log('Connection refused; "localhost": no thread for the look-up')
+def moved_leader_is_found_once_a_look_up_succeeds_again(site):
+    launcher = launcher_with_name(site.scratch, "leader.test", "127.0.0.3")
+    with HeldCalls(*THREAD_STARTS) as held, ScriptedController() as controller:
+        cluster = site.cluster("gyred gyred", quorum=controller.address(), launcher=launcher)
+        leader, follower = cluster.brokers
+        bind_named_leader(leader, "127.0.0.3")
+        cluster.format()
+        held.spawn(follower.launch)
+        with cluster:
+            replicate_a_record(controller, cluster, "before")
+            held.refuse("fetcher")
+            leader.kill()
+            follower.await_log('Connection refused; "leader.test": no thread for the look-up')
+            launcher_with_name(site.scratch, "leader.test", "127.0.0.4")
+            bind_named_leader(leader, "127.0.0.4")
+            held.refuse(None)
+            cluster.start(leader)
+            replicate_a_record(controller, cluster, "after")
 
 
 def register(suite):
@@ -79,4 +92,4 @@ def register(suite):
               quick=True)
     suite.add(addresses_of_controllers_that_are_silent_or_never_answer_are_left,
               call_that_ends_before_its_connection_is_made_names_the_address,
-              failed_look_up_is_reported_while_the_old_address_stays_in_use)
+              moved_leader_is_found_once_a_look_up_succeeds_again)

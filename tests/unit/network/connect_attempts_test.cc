@@ -26,7 +26,7 @@ std::string MessageOf(const ConnectAttempts& attempts) {
   return std::string(attempts.WithRefusals(absl::UnavailableError("last")).message());
 }
 
-TEST(ConnectAttemptsTest, SilenceDoublesTheTimeLimitUpToTwoSeconds) {
+TEST(ConnectAttemptsTest, EachRoundDoublesTheTimeLimitUpToTwoSeconds) {
   ConnectAttempts attempts = AttemptsAt(2);
   for (const int64_t limit_ms : {250, 500, 1000, 2000, 2000}) {
     EXPECT_EQ(attempts.time_limit_ns(), limit_ms * 1'000'000);

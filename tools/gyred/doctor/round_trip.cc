@@ -162,8 +162,9 @@ bool RoundTrip::Take(const Step& step) {
 
 RoundTrip::Outcome RoundTrip::Resolve() {
   GYRE_ASSIGN_OR_RETURN(bootstrap_, LookUp(options_.host, options_.port));
-  if (bootstrap_.addresses == nullptr)
+  if (bootstrap_.addresses == nullptr) {
     return absl::StrCat(options_.host, " is ", bootstrap_.host());
+  }
   const auto add_host = [](std::string* out, const SocketAddress& each) { *out += each.host(); };
   return absl::StrCat(options_.host, " is ",
                       absl::StrJoin(bootstrap_.addresses->all(), ", ", add_host));
