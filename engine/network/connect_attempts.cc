@@ -12,7 +12,7 @@ namespace {
 constexpr int64_t kFirstTimeLimitNs = 250'000'000;
 // Bounds the time for which each silent address hides one that has come back.
 constexpr int64_t kMaxTimeLimitNs = 2'000'000'000;
-// The failure that ends the connect comes on top.
+// Not counting the failure that ends the connect.
 constexpr size_t kMaxNamedRefusalCount = 4;
 
 }  // namespace

@@ -96,8 +96,8 @@ class Connector {
   absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
                                            std::unique_ptr<ConnectorLayer> layer);
   // The same to the first address of `host` that accepts. All addresses share the connect's
-  // deadline. The next connection begins with another address if this one gets no frame, and
-  // either fails or is closed after a Send or before its layer is established.
+  // deadline. If the connection fails before its first frame, the next one begins with another
+  // address. A Close counts as such a failure after a Send, and before the layer is established.
   absl::StatusOr<ConnectionHandle> ConnectToOneOf(std::shared_ptr<HostAddresses> host,
                                                   std::unique_ptr<ConnectorLayer> layer);
   // The address that has accepted, or that is being tried. Empty if the connection is gone.

@@ -7,7 +7,7 @@ from harness import Skip, run_command
 def launcher_with_name(scratch, name, *addresses):
     """Returns the words in front of a command for which `name` has those addresses.
 
-    A further call changes the addresses for running programs too.
+    A further call changes the addresses for the later look-ups of running programs too.
     """
     path = Path(scratch, "hosts")
     path.write_text("".join(f"{address} {name}\n" for address in addresses))

@@ -76,9 +76,11 @@ def moved_leader_is_found_once_a_look_up_succeeds_again(site):
         cluster.format()
         held.spawn(follower.launch)
         with cluster:
+            follower.await_serving()
             replicate_a_record(controller, cluster, "before")
             held.refuse("fetcher")
             leader.kill()
+            # The next look-up is due when the address is 30 s old.
             follower.await_log('Connection refused; "leader.test": no thread for the look-up')
             launcher_with_name(site.scratch, "leader.test", "127.0.0.4")
             bind_named_leader(leader, "127.0.0.4")

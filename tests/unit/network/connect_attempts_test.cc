@@ -38,6 +38,14 @@ TEST(ConnectAttemptsTest, EachRoundDoublesTheTimeLimitUpToTwoSeconds) {
   EXPECT_EQ(MessageOf(attempts), "last");
 }
 
+TEST(ConnectAttemptsTest, SilentAddressesDoNotLengthenOrHideTheRestOfTheirRound) {
+  ConnectAttempts attempts = AttemptsAt(7);
+  for (int i = 0; i < 5; ++i) attempts.NextAfterSilence();
+  EXPECT_EQ(attempts.time_limit_ns(), 250'000'000);
+  ASSERT_TRUE(TryAfterRefusal(attempts));
+  EXPECT_EQ(MessageOf(attempts), "10.0.0.6, then last");
+}
+
 TEST(ConnectAttemptsTest, ARoundOfRefusalsEndsTheConnectWithAShortMessage) {
   ConnectAttempts attempts = AttemptsAt(200);
   for (int i = 1; i < 200; ++i) ASSERT_TRUE(TryAfterRefusal(attempts));
