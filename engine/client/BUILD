@@ -19,6 +19,7 @@ gyre_cc_library(
         "//engine/concurrent:thread",
         "//engine/network:endpoint",
         "//engine/network:host_addresses",
+        "//engine/network:look_up",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

@@ -4,7 +4,6 @@
 #include <netinet/in.h>
 
 #include <algorithm>
-#include <cstring>
 #include <map>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/concurrent/thread.h"
+#include "engine/network/look_up.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -23,24 +23,6 @@ namespace {
 constexpr int64_t kFreshNs = 30'000'000'000;
 // The interval at which Await checks for an interruption.
 constexpr int64_t kLookNs = 50'000'000;
-
-absl::StatusOr<HostNames::Addresses> AddressInfo(const std::string& host, int flags) {
-  addrinfo hints = {};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = flags;
-  addrinfo* found = nullptr;
-  if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) {
-    return absl::UnavailableError(absl::StrCat("\"", host, "\": ", gai_strerror(error)));
-  }
-  HostNames::Addresses addresses;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    SocketAddress& address = addresses.emplace_back();
-    std::memcpy(&address.storage, each->ai_addr, each->ai_addrlen);
-    address.size = each->ai_addrlen;
-  }
-  freeaddrinfo(found);
-  return addresses;
-}
 
 bool IsIpv4(const SocketAddress& address) { return address.storage.ss_family == AF_INET; }
 
@@ -126,7 +108,7 @@ HostNames::Known::Host& HostNames::Known::Ask(const std::shared_ptr<Known>& know
 }
 
 HostNames::HostNames()
-    : HostNames(WithAllAddresses([](const std::string& host) { return AddressInfo(host, 0); })) {}
+    : HostNames(WithAllAddresses([](const std::string& host) { return LookUpAddresses(host); })) {}
 
 HostNames::HostNames(LookUp look_up)
     : HostNames(WithAllAddresses(
@@ -140,7 +122,7 @@ HostNames HostNames::WithAllAddresses(LookUpAll look_up) {
 }
 
 absl::StatusOr<NamedAddress> HostNames::Find(const std::string& host, uint16_t port) {
-  const absl::StatusOr<Addresses> literal = AddressInfo(host, AI_NUMERICHOST);
+  const absl::StatusOr<Addresses> literal = LookUpAddresses(host, AI_NUMERICHOST);
   if (literal.ok()) return NamedAddress{WithPort(literal->front(), port), host};
   const MutexLock lock(known_->mutex);
   Known::Host& known = Known::Ask(known_, host);

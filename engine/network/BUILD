@@ -22,6 +22,17 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "look_up",
+    srcs = ["look_up.cc"],
+    hdrs = ["look_up.h"],
+    visibility = USERS,
+    deps = [
+        ":endpoint",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "host_addresses",
     hdrs = ["host_addresses.h"],
     visibility = USERS,

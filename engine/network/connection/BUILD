@@ -60,6 +60,7 @@ gyre_cc_library(
     visibility = USERS,
     deps = [
         "//engine/network:endpoint",
+        "//engine/network:look_up",
         "//tools/third_party:absl",
     ],
 )

@@ -1,9 +1,5 @@
 #include "engine/network/connection/ip_limits.h"
 
-#include <netdb.h>
-
-#include <cstring>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/network/look_up.h"
 
 namespace gyre {
 namespace {
@@ -18,25 +15,6 @@ namespace {
 absl::Status WrongLimit(absl::string_view entry, absl::string_view what) {
   return absl::InvalidArgumentError(absl::StrCat(
       "\"", entry, "\": ", what, "; expected HOST:COUNT, for example 10.0.0.7:100 or [::1]:100"));
-}
-
-// Every address of a name or literal.
-absl::StatusOr<std::vector<AddressKey>> Resolve(absl::string_view entry, const std::string& host) {
-  addrinfo hints = {};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) {
-    return WrongLimit(entry, absl::StrCat("host \"", host, "\": ", gai_strerror(error)));
-  }
-  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(found, &freeaddrinfo);
-  std::vector<AddressKey> keys;
-  for (const addrinfo* info = found; info != nullptr; info = info->ai_next) {
-    SocketAddress address;
-    address.size = info->ai_addrlen;
-    std::memcpy(&address.storage, info->ai_addr, info->ai_addrlen);
-    keys.push_back(KeyOf(address));
-  }
-  return keys;
 }
 
 }  // namespace
@@ -59,10 +37,12 @@ absl::StatusOr<IpLimits> ParseIpLimits(absl::string_view text, int32_t least) {
       host = host.substr(1, host.size() - 2);
     }
     if (host.empty()) return WrongLimit(entry, "no host");
-    absl::StatusOr<std::vector<AddressKey>> keys = Resolve(entry, std::string(host));
-    if (!keys.ok()) return keys.status();
-    for (const AddressKey& key : *keys) {
-      const auto [at, inserted] = limits.emplace(key, count);
+    const absl::StatusOr<std::vector<SocketAddress>> addresses = LookUpAddresses(std::string(host));
+    if (!addresses.ok()) {
+      return WrongLimit(entry, absl::StrCat("host ", addresses.status().message()));
+    }
+    for (const SocketAddress& address : *addresses) {
+      const auto [at, inserted] = limits.emplace(KeyOf(address), count);
       if (!inserted && at->second != count) {
         return WrongLimit(entry, "another entry gives its address a different count");
       }
