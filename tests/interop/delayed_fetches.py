@@ -5,7 +5,7 @@ import tempfile
 import time
 
 import calls
-from harness import check_equal
+from harness import check_equal, take_real_time_priority
 from live_flags import metric, metrics
 from messages import Client
 from power_cut import broker
@@ -49,6 +49,7 @@ class Relay:
 
 @contextlib.contextmanager
 def relaying(binary, scratch, *flags, partitions=1):
+    take_real_time_priority()  # A delay needs eight answers in a row, each within 10 ms.
     with (broker(binary, [tempfile.mkdtemp(dir=scratch)], "--log_flush=none", *flags) as server,
           Client(server.port, timeout=30) as consumer, Client(server.port) as producer):
         yield Relay(server, consumer, producer, partitions)

@@ -45,6 +45,16 @@ def pause(process):
         os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
 
+def take_real_time_priority():
+    """Lets this thread, and the threads and servers that it starts, run before other work, if the user may ask that.
+
+    For a light case in its own process that waits for something that gyred does only while its threads get a core
+    at once. Linux shares the cores among sessions first, so a nice value would not do.
+    """
+    with contextlib.suppress(PermissionError):
+        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
+
+
 class Gyred:
     """One gyred process on a port of its own choice and a data directory. Use with `with`."""
 

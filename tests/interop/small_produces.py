@@ -14,7 +14,7 @@ from pathlib import Path
 
 import calls
 import kafka_wire as wire
-from harness import Gyred, Skip, check, check_equal, pause
+from harness import Gyred, Skip, check, check_equal, pause, take_real_time_priority
 from held_calls import watching
 from live_flags import changed, metric, thread_directories, threads
 from messages import Client
@@ -105,6 +105,7 @@ def requests_that_arrive_together_share_a_write(binary, scratch):
             calls.succeeded(answer()["responses"][0]["partition_responses"][0])
         return metric(server, "gyre_log_wal_writes_total") == writes + 1
 
+    take_real_time_priority()
     with (broker(binary, [os.path.join(scratch, "shared-write")], "--num_network_threads=1") as server,
           Client(server.port) as first, Client(server.port) as second):
         calls.create_topic(first, "t", 2)
@@ -246,6 +247,7 @@ def a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order(binary,
             # On a busy machine a pause may have kept the batch from its trial.
             return all(not is_inline(client) and is_inline(other) for _ in range(2))
 
+    take_real_time_priority()  # A stall in any of six appends spoils an attempt.
     size = (1000).to_bytes(4, "little")
     understated, odd = gzip_batch(bytes(200_000), rest=size), gzip_batch(b"small", rest=size)
     damaged = wire.batch(gzip.compress(wire.record(0, None, b"small"))[:-4] + size, count=1, attributes=1)

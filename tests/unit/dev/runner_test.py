@@ -57,6 +57,20 @@ runner.start("first", leaves_traces)
 runner.start("second", leaves_traces)
 """, (2, 0, 0), GYRE_JOBS="1")
 
+    def test_priority_reaches_the_servers_of_a_case_and_no_later_case(self):
+        may_ask = subprocess.run(["chrt", "--rr", "1", "true"], capture_output=True).returncode == 0
+        self.run_script(f"""
+import subprocess
+from harness import take_real_time_priority
+def is_real_time():
+    return b"SCHED_RR" in subprocess.check_output("chrt --pid $$", shell=True)
+def asks(scratch):
+    take_real_time_priority()
+    check(is_real_time() == {may_ask}, "the server's priority")
+runner.start("asks", asks)
+runner.start("later", lambda scratch: check(not is_real_time(), "the priority shows"))
+""", (2, 0, 0), GYRE_JOBS="1")
+
     def test_results_of_all_processes_are_counted_and_only_independent_cases_are_offered(self):
         out = self.run_script("""
 def skips(scratch):
