@@ -7,9 +7,10 @@ filegroup(
 )
 
 filegroup(
-    name = "stages",
+    name = "shell",
     srcs = [
         "lib.sh",
+        "object_cache.sh",
         "stages.sh",
     ],
 )

@@ -33,9 +33,13 @@ setup() { "$GYRE_ROOT/tools/dev/setup" --quiet; }
 export ASAN_SYMBOLIZER_PATH=/usr/bin/llvm-symbolizer-19
 export TSAN_OPTIONS=suppressions=$GYRE_ROOT/tools/dev/tsan_suppressions.txt:external_symbolizer_path=/usr/bin/llvm-symbolizer-19
 
-# bazel with plain output when nobody watches a terminal.
+source tools/dev/object_cache.sh
+
+# bazel with the shared objects, and with plain output when nobody watches a terminal.
 bazel_run() {
-  local command=$1; shift
+  local command=$1 cache; shift
+  cache=$(object_cache) || exit
+  set -- ${cache:+"--disk_cache=$cache"} "$@"
   if [ -t 1 ] && [ -z "${CI:-}" ]; then
     bazel "$command" "$@"
   else

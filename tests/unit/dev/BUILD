@@ -13,12 +13,13 @@
         "//:.clang-tidy",
         "//tools/dev:linting",
     ],
+    "object_cache_test": ["//tools/dev:shell"],
     "runner_test": ["//tests/interop:harness.py"],
     "pages_test": ["//tools/dev:linting"],
     "record_profile_test": ["//tools/bazel/profile:record.py"],
     "stages_test": [
         "//tests/interop:harness.py",
-        "//tools/dev:stages",
+        "//tools/dev:shell",
     ],
 }.items()]
 
