@@ -51,7 +51,7 @@ def take_real_time_priority():
     For a light case in its own process that waits for something that gyred does only while its threads get a core
     at once. Linux shares the cores among sessions first, so a nice value would not do.
     """
-    with contextlib.suppress(PermissionError):
+    with contextlib.suppress(OSError):
         os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
 
 

@@ -105,7 +105,7 @@ def requests_that_arrive_together_share_a_write(binary, scratch):
             calls.succeeded(answer()["responses"][0]["partition_responses"][0])
         return metric(server, "gyre_log_wal_writes_total") == writes + 1
 
-    take_real_time_priority()
+    take_real_time_priority()  # A stall in any of five rounds spoils an attempt.
     with (broker(binary, [os.path.join(scratch, "shared-write")], "--num_network_threads=1") as server,
           Client(server.port) as first, Client(server.port) as second):
         calls.create_topic(first, "t", 2)

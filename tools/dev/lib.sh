@@ -48,7 +48,7 @@ bazel_run() {
 }
 
 # bazel_test OPTIONS... PATTERNS...: keeps going after a failure and prints one line a target.
-bazel_test() { bazel_run test --keep_going --test_summary=short "$@" </dev/null; }
+bazel_test() { bazel_run test --keep_going --test_summary=short ${CI:+--nocache_test_results} "$@" </dev/null; }
 
 bazel_query() { bazel query --noshow_progress "$1" </dev/null; }
 

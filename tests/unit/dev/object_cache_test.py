@@ -15,9 +15,9 @@ class ObjectCacheTest(unittest.TestCase):
     def setUp(self):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="a home")))
 
-    def build(self, **environment):
+    def build(self, command="bazel_run build -- //a", **environment):
         # Without set -e, as in a stage of CI.
-        script = f"source tools/dev/lib.sh; set +e; {FAKES} bazel_run build -- //a"
+        script = f"source tools/dev/lib.sh; set +e; {FAKES} {command}"
         return subprocess.run(["bash", "-c", script], capture_output=True, text=True,
                               env={"PATH": os.environ["PATH"], "HOME": str(self.home), **environment})
 
@@ -36,6 +36,8 @@ class ObjectCacheTest(unittest.TestCase):
         self.assertNotEqual(self.cache(PACKAGES=r"clang-19\t2\n"), first)
 
     def test_the_files_that_were_read_last_stay_within_the_limit(self):
+        (self.home / ".cache/gyre/elsewhere").mkdir(parents=True)
+        (self.home / ".cache/gyre/objects").symlink_to("elsewhere")
         caches = self.cache(), self.cache(PACKAGES=r"clang-19\t2\n")
         files = [caches[number % 2] / "cas" / str(number) for number in range(5)]
         for number, file in enumerate(files):
@@ -48,12 +50,17 @@ class ObjectCacheTest(unittest.TestCase):
         self.assertEqual([file for file in files if file.exists()], files[-2:])
 
     def test_a_limit_of_zero_builds_without_the_cache(self):
-        self.assertIsNone(self.cache(GYRE_OBJECT_CACHE_MIB="0"))
+        for zero in "0", "00":
+            self.assertIsNone(self.cache(GYRE_OBJECT_CACHE_MIB=zero))
         self.assertEqual(list(self.home.iterdir()), [])
 
     def test_a_home_that_takes_no_directory_builds_without_the_cache(self):
         (self.home / ".cache").touch()
         self.assertIsNone(self.cache())
+
+    def test_ci_takes_no_result_of_a_test_from_a_cache(self):
+        self.assertIn("--nocache_test_results", self.build("bazel_test //a", CI="true").stdout)
+        self.assertNotIn("--nocache_test_results", self.build("bazel_test //a").stdout)
 
     def test_a_limit_that_is_no_number_builds_nothing(self):
         result = self.build(GYRE_OBJECT_CACHE_MIB="4G")
