@@ -119,7 +119,7 @@ def large_requests_take_turns_and_keep_their_order(binary, scratch):
     def produce(_):
         large = dict(acks=1, topic_data=[dict(name=TOPIC, partition_data=[dict(index=0, records=batch)]),
                                          dict(name="absent", partition_data=Many(40_000))])
-        with Client(server.port) as client:
+        with Client(server.port, timeout=600) as client:  # The last request waits for all others.
             send(client, ManyCodec("ProduceRequest", 7), large)
             client.send(wire.PRODUCE, 7, client.produce_body(TOPIC, 0, batch))
             return [client.produce_result(client.receive()[1], 7) for _ in range(2)]

@@ -1,10 +1,14 @@
 """A Java broker and a gyred copy each other's partitions, at the feature levels of several releases."""
 from cluster.formatting import RELEASES
+from cluster.leading import NEVER_LAGS
 from harness import check, check_equal
+
+# No node fails here, but on crowded cores a new JVM falls silent for seconds.
+NEVER_FENCES = {"broker.session.timeout.ms": 3_600_000}
 
 
 def copy_both_ways(site, **options):
-    with site.cluster("java gyred", **options) as cluster:
+    with site.cluster("java gyred", settings=NEVER_LAGS, controller_settings=NEVER_FENCES, **options) as cluster:
         cluster.create_topic("orders", [[1, 2]], {"min.insync.replicas": 2})
         values = []
         for leader in (1, 2, 1):
