@@ -86,6 +86,12 @@ def a_standby_takes_over_with_the_streams_protocol(site):
     def back_each_other_up():
         return sorted((stores(active), stores(standby)) for active, standby in shares()) == [([0], [1]), ([1], [0])]
 
+    def set_session_timeout(ms):
+        group = dict(resource_type=32, resource_name=GROUP,
+                     configs=[dict(name="streams.session.timeout.ms", value=str(ms))])
+        calls.succeeded(site.client.call("IncrementalAlterConfigs", 1, resources=[group])["responses"][0])
+
+    set_session_timeout(60_000)  # This one ends the killed instance's session if no heartbeat follows the change below.
     application = WordCount(site, "streams")
     application.wait(back_each_other_up, "each instance to run one store and the standby of the other")
     application.await_open_transactions()
@@ -93,10 +99,7 @@ def a_standby_takes_over_with_the_streams_protocol(site):
     for topic in ("lines", "counts"):
         calls.await_topic(site.client, topic, PARTITIONS)
     application.check_exact("after the broker's kill")
-    # Only now, because on crowded cores a short session also ends for an instance that lives.
-    short_session = dict(resource_type=32, resource_name=GROUP,
-                         configs=[dict(name="streams.session.timeout.ms", value="6000")])
-    calls.succeeded(site.client.call("IncrementalAlterConfigs", 1, resources=[short_session])["responses"][0])
+    set_session_timeout(6000)  # Only now: on crowded cores a short session also ends for an instance that lives.
     application.await_open_transactions()
     application.instances.pop()[0].kill()
     application.wait(lambda: [(len(active), standby) for active, standby in shares()] == [(2 * PARTITIONS, [])],
