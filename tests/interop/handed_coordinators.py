@@ -65,9 +65,7 @@ class ConsumerGroup:
     def __init__(self, client, name):
         self.name, self.members = name, []
         calls.create_topic(client, name, self.PARTITIONS)
-        config = dict(name="consumer.heartbeat.interval.ms", value=str(self.HEARTBEAT_INTERVAL_MS))
-        change = dict(resource_type=32, resource_name=name, configs=[config])
-        calls.succeeded(client.call("IncrementalAlterConfigs", 1, resources=[change])["responses"][0])
+        share_clients.configure(client, name, {"consumer.heartbeat.interval.ms": self.HEARTBEAT_INTERVAL_MS})
 
     def _described(self, client):
         group = raw_clients.describe_consumer_group(client, self.name)

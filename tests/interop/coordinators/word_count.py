@@ -6,6 +6,7 @@ import subprocess
 import calls
 import kafka_wire as wire
 import raw_clients
+import share_clients
 import streams_clients
 from harness import check, check_equal
 
@@ -87,9 +88,7 @@ def a_standby_takes_over_with_the_streams_protocol(site):
         return sorted((stores(active), stores(standby)) for active, standby in shares()) == [([0], [1]), ([1], [0])]
 
     def set_session_timeout(ms):
-        group = dict(resource_type=32, resource_name=GROUP,
-                     configs=[dict(name="streams.session.timeout.ms", value=str(ms))])
-        calls.succeeded(site.client.call("IncrementalAlterConfigs", 1, resources=[group])["responses"][0])
+        share_clients.configure(site.client, GROUP, {"streams.session.timeout.ms": ms})
 
     set_session_timeout(60_000)  # This one ends the killed instance's session if no heartbeat follows the change below.
     application = WordCount(site, "streams")
