@@ -47,11 +47,13 @@ gyre_cc_library(
     srcs = [
         "connect_attempts.cc",
         "connector.cc",
+        "connector_input.cc",
         "connector_output.cc",
     ],
     hdrs = [
         "connect_attempts.h",
         "connector.h",
+        "connector_input.h",
         "connector_layer.h",
         "connector_output.h",
     ],

@@ -12,7 +12,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "engine/network/checked_verdict.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -133,7 +132,7 @@ absl::StatusOr<ConnectionHandle> Connector::ConnectToOneOf(std::shared_ptr<HostA
 ConnectionHandle Connector::AddConnection(int fd, std::unique_ptr<ConnectorLayer> layer) {
   if (free_slots_.empty()) {
     free_slots_.push_back(static_cast<uint32_t>(slots_.size()));
-    slots_.push_back(std::make_unique<Slot>());
+    slots_.push_back(std::make_unique<Slot>(decoder_, options_.kept_frame_bytes));
   }
   const uint32_t index = free_slots_.back();
   free_slots_.pop_back();
@@ -146,7 +145,6 @@ ConnectionHandle Connector::AddConnection(int fd, std::unique_ptr<ConnectorLayer
   slot.paused = false;
   slot.finishes_sending = false;
   slot.watch = Watch::kNone;
-  slot.max_payload_bytes = INT64_MAX;
   slot.send_failure = absl::OkStatus();
   slot.has_sent = false;
   slot.is_silent = false;
@@ -260,7 +258,7 @@ void Connector::SetPaused(ConnectionHandle connection, bool paused) {
 }
 
 void Connector::LimitFrames(ConnectionHandle connection, int64_t max_payload_bytes) {
-  if (Slot* const slot = Find(connection)) slot->max_payload_bytes = max_payload_bytes;
+  if (Slot* const slot = Find(connection)) slot->input.LimitFrames(max_payload_bytes);
 }
 
 absl::string_view Connector::KeepFrame(absl::string_view payload, std::string& storage) {
@@ -286,7 +284,7 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
         buffers_.get() + size_t{completion.buffer_id} * options_.receive_buffer_bytes;
     const absl::string_view bytes(from, static_cast<size_t>(result.bytes()));
     if (slot.layer == nullptr) {
-      Deliver(index, bytes);
+      Deliver(slot, index, bytes);
     } else {
       DeliverThroughLayer(slot, index, bytes);
     }
@@ -306,10 +304,9 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
   }
   if (!slot.send_failure.ok()) return Fail(index, std::exchange(slot.send_failure, {}));
   if (!result.ok()) return Fail(index, SystemError(slot.peer, "receive", result));
-  const bool is_between_frames = slot.partial.empty() && slot.remaining_body_bytes == 0;
-  Fail(index,
-       PeerError(absl::StatusCode::kUnavailable, slot.peer,
-                 is_between_frames ? "closed by the peer" : "closed by the peer within a frame"));
+  Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
+                        slot.input.is_between_frames() ? "closed by the peer"
+                                                       : "closed by the peer within a frame"));
 }
 
 void Connector::TimeWatch(Slot& slot, uint32_t index) {
@@ -351,7 +348,7 @@ void Connector::DeliverThroughLayer(Slot& slot, uint32_t index, absl::string_vie
   absl::string_view plain;
   do {
     plain = slot.layer->Receive(&wire, absl::MakeSpan(scratch_));
-  } while (FollowLayer(slot, index) && !plain.empty() && Deliver(index, plain));
+  } while (FollowLayer(slot, index) && !plain.empty() && Deliver(slot, index, plain));
 }
 
 bool Connector::FollowLayer(Slot& slot, uint32_t index) {
@@ -368,105 +365,25 @@ bool Connector::FollowLayer(Slot& slot, uint32_t index) {
   return Find(connection) != nullptr;
 }
 
-bool Connector::Deliver(uint32_t index, absl::string_view bytes) {
-  Slot& slot = *slots_[index];
+bool Connector::Deliver(Slot& slot, uint32_t index, absl::string_view bytes) {
+  const absl::Status status = slot.input.Receive(
+      bytes, [&](const ConnectorInput::Part& part) { return DeliverPart(slot, index, part); });
+  if (absl::IsDataLoss(status)) Fail(index, Annotate(status, slot.peer.ToString()));
+  return status.ok();
+}
+
+bool Connector::DeliverPart(Slot& slot, uint32_t index, const ConnectorInput::Part& part) {
   const ConnectionHandle connection = {index, slot.generation};
-  while (!bytes.empty()) {
-    if (slot.remaining_body_bytes > 0) {
-      const absl::string_view piece =
-          bytes.substr(0, static_cast<size_t>(slot.remaining_body_bytes));
-      bytes.remove_prefix(piece.size());
-      slot.remaining_body_bytes -= static_cast<int64_t>(piece.size());
-      events_.OnBodyPiece(connection, piece, slot.remaining_body_bytes);
-      if (Find(connection) == nullptr) return false;
-      continue;
-    }
-    if (!slot.partial.empty()) {
-      if (!Assemble(index, &bytes)) return false;
-      continue;
-    }
-    const FrameDecoder::Verdict verdict = Inspect(slot, bytes, 0);
-    const auto whole_bytes = static_cast<size_t>(verdict.frame_bytes());
-    if (verdict.kind == FrameDecoder::Kind::kFrame && whole_bytes <= bytes.size()) {
-      if (!DeliverFrame(index, verdict, bytes)) return false;
-      bytes.remove_prefix(whole_bytes);
-      continue;
-    }
-    slot.frame_bytes = 0;
-    slot.partial.push_back(bytes[0]);
-    bytes.remove_prefix(1);
-    slot.verdict = Inspect(slot, slot.partial, 0);
-    if (!Assemble(index, &bytes)) return false;
+  if (part.is_body_piece) {
+    events_.OnBodyPiece(connection, part.bytes, part.remaining_body_bytes);
+  } else {
+    slot.attempts = nullptr;
+    if (slot.layer != nullptr && slot.layer->TakeFrame(part.bytes)) return FollowLayer(slot, index);
+    assembled_ = part.storage;
+    events_.OnFrame(connection, part.bytes);
+    assembled_ = nullptr;
   }
-  return true;
-}
-
-FrameDecoder::Verdict Connector::Inspect(Slot& slot, absl::string_view bytes, size_t seen_bytes) {
-  if (!decoder_.keeps_state()) return CheckedVerdict(decoder_.Inspect(bytes, seen_bytes));
-  if (slot.decoder == nullptr) slot.decoder = std::make_unique<ConnectionDecoder>(decoder_);
-  return slot.decoder->Inspect(bytes, std::min<int64_t>(slot.max_payload_bytes, INT32_MAX));
-}
-
-bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdict,
-                             absl::string_view bytes) {
-  Slot& slot = *slots_[index];
-  const ConnectionHandle connection = {index, slot.generation};
-  slot.attempts = nullptr;
-  slot.remaining_body_bytes = verdict.body_bytes;
-  if (slot.decoder != nullptr) slot.decoder->EndFrame().ClearFields();
-  const absl::string_view payload =
-      bytes.substr(verdict.skip_bytes, static_cast<size_t>(verdict.payload_bytes));
-  if (slot.layer != nullptr && slot.layer->TakeFrame(payload)) return FollowLayer(slot, index);
-  events_.OnFrame(connection, payload);
   return Find(connection) != nullptr;
-}
-
-bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
-  Slot& slot = *slots_[index];
-  // Byte by byte until the decoder knows: it may see none beyond its frame's first ones.
-  FrameDecoder::Verdict& verdict = slot.verdict;
-  while (slot.frame_bytes == 0) {
-    if (verdict.payload_bytes > slot.max_payload_bytes) {
-      verdict = FrameDecoder::Verdict::Invalid("its size is above the limit");
-    }
-    if (verdict.kind == FrameDecoder::Kind::kInvalid ||
-        (verdict.kind == FrameDecoder::Kind::kNeedMore &&
-         slot.partial.size() >= decoder_.max_undecided_bytes())) {
-      Fail(index, PeerError(absl::StatusCode::kDataLoss, slot.peer,
-                            absl::StrCat("what came is no frame: ",
-                                         verdict.reason != nullptr ? verdict.reason : "endless")));
-      return false;
-    }
-    if (verdict.kind == FrameDecoder::Kind::kFrame) {
-      slot.frame_bytes = static_cast<size_t>(verdict.frame_bytes());
-      break;
-    }
-    if (bytes->empty()) return true;
-    slot.partial.push_back(bytes->front());
-    bytes->remove_prefix(1);
-    verdict = Inspect(slot, slot.partial, slot.partial.size() - 1);
-  }
-  const size_t missing_bytes = slot.frame_bytes - std::min(slot.frame_bytes, slot.partial.size());
-  const size_t taken = std::min(missing_bytes, bytes->size());
-  slot.partial.append(bytes->data(), taken);
-  bytes->remove_prefix(taken);
-  if (slot.partial.size() < slot.frame_bytes) return true;
-
-  // Out of the slot while it is shown: the event may close the connection.
-  std::string frame = std::exchange(slot.partial, std::string());
-  const absl::string_view surplus = absl::string_view(frame).substr(slot.frame_bytes);
-  slot.frame_bytes = 0;
-  if (surplus.empty()) assembled_ = &frame;
-  const bool is_open = DeliverFrame(index, verdict, frame);
-  assembled_ = nullptr;
-  if (!is_open) return false;
-  // The decoder has looked beyond its frame to find the frame's end.
-  if (!surplus.empty()) return Deliver(index, surplus);
-  if (frame.capacity() <= options_.kept_frame_bytes) {
-    frame.clear();
-    slot.partial = std::move(frame);
-  }
-  return true;
 }
 
 // --- connecting and closing ---------------------------------------------------------
@@ -587,10 +504,7 @@ void Connector::FreeIfQuiet(Slot& slot, uint32_t index) {
   slot.layer = nullptr;
   slot.state = State::kFree;
   slot.sending = false;
-  slot.partial = std::string();
-  slot.decoder.reset();
-  slot.remaining_body_bytes = 0;
-  slot.frame_bytes = 0;
+  slot.input.Reset();
   slot.output = {};
   free_slots_.push_back(index);
   --open_count_;

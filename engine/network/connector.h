@@ -1,11 +1,9 @@
 // Outgoing connections on one ring: connect with a deadline, send, receive, frames cut
 // by the same decoder as a server's. One thread drives thousands of them.
 //
-// Bytes arrive by (multishot) receives into provided buffers; a frame that lies whole in
-// one is handed over in place, others are put together first, and memory grows with the
-// bytes that came, not with the size a peer announced. What is sent is queued and leaves
-// gathered, one send under way per connection. A failed send is reported after the bytes that
-// the peer had sent, which often tell the reason.
+// Bytes arrive by (multishot) receives into provided buffers, and ConnectorInput cuts the frames.
+// What is sent is queued and leaves gathered, one send under way per connection. A failed send is
+// reported after the bytes that the peer had sent, which often tell the reason.
 //
 // Threads: the one that called Attach(), except through ring().Wake().
 // Owns: its sockets and receive buffers.  Borrows: ring, clock, decoder, events.
@@ -31,7 +29,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/fifo.h"
 #include "engine/network/connect_attempts.h"
-#include "engine/network/connection_decoder.h"
+#include "engine/network/connector_input.h"
 #include "engine/network/connector_layer.h"
 #include "engine/network/connector_output.h"
 #include "engine/network/endpoint.h"
@@ -140,6 +138,8 @@ class Connector {
     kOver,  // the peer's end is in the socket, and one-shot receives lead up to it
   };
   struct Slot {
+    Slot(const FrameDecoder& decoder, size_t kept_frame_bytes) : input(decoder, kept_frame_bytes) {}
+
     uint32_t generation = 0;
     int fd = -1;
     State state = State::kFree;
@@ -159,13 +159,8 @@ class Connector {
     int64_t attempt_ends_ns = 0;                // its key in attempt_deadlines_
     bool is_silent = false;                     // the connect is cancelled for the next address
     std::unique_ptr<ConnectorLayer> layer;
-    bool awaits_layer = false;      // OnConnected is still owed
-    std::string partial;            // the start of a frame
-    size_t frame_bytes = 0;         // of the whole frame in `partial`; 0: not known yet
-    FrameDecoder::Verdict verdict;  // on `partial`
-    std::unique_ptr<ConnectionDecoder> decoder;  // null unless the decoder keeps state
-    int64_t max_payload_bytes = 0;
-    int64_t remaining_body_bytes = 0;
+    bool awaits_layer = false;  // OnConnected is still owed
+    ConnectorInput input;
     ConnectorOutput output;
   };
   struct Deadline {
@@ -203,14 +198,9 @@ class Connector {
   void DeliverThroughLayer(Slot& slot, uint32_t index, absl::string_view wire);
   // Acts on the layer's output and state. False: the connection was closed.
   bool FollowLayer(Slot& slot, uint32_t index);
-  // Cuts frames from what came. False: the connection was closed meanwhile.
-  bool Deliver(uint32_t index, absl::string_view bytes);
-  // A checked verdict on the frame that begins with `bytes`.
-  FrameDecoder::Verdict Inspect(Slot& slot, absl::string_view bytes, size_t seen_bytes);
-  // Adds to slot.partial until it is a frame, which is delivered. `bytes` moves on.
-  bool Assemble(uint32_t index, absl::string_view* bytes);
-  // `bytes` begins with the whole frame that `verdict` describes.
-  bool DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdict, absl::string_view bytes);
+  // These two return false if the connection was closed meanwhile.
+  bool Deliver(Slot& slot, uint32_t index, absl::string_view bytes);
+  bool DeliverPart(Slot& slot, uint32_t index, const ConnectorInput::Part& part);
   // Tells the events, then closes.
   void Fail(uint32_t index, const absl::Status& why);
   void BeginClose(Slot& slot, uint32_t index);

@@ -248,6 +248,7 @@ gyre_cc_library(
     ],
     visibility = ["//tests/integration/framing:__pkg__"],
     deps = [
+        "//engine/network:connector",
         "//engine/network:frame_decoder",
         "//engine/network:stateful_decoder",
         "//engine/network/connection:network_receive",

@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "engine/network/connection/network_receive.h"
 #include "engine/network/connection_decoder.h"
+#include "engine/network/connector_input.h"
 #include "glog/logging.h"
 #include "tests/fuzz/command_decoder.h"
 
@@ -46,8 +47,14 @@ std::string Describe(absl::string_view payload, const FrameParse& parse) {
   return text + "]";
 }
 
+// A connector shows no parse.
+std::string DescribePayload(absl::string_view payload, const FrameParse& /*parse*/) {
+  return absl::StrCat("[", payload, "]");
+}
+
 // The oracle for commands: the decoder sees all the bytes at once.
-std::string ExpectedCommands(const FrameDecoder& commands, absl::string_view input) {
+std::string ExpectedCommands(const FrameDecoder& commands, absl::string_view input,
+                             decltype(Describe) describe) {
   ConnectionDecoder decoder(commands);
   std::string text;
   while (!input.empty()) {
@@ -56,9 +63,38 @@ std::string ExpectedCommands(const FrameDecoder& commands, absl::string_view inp
     if (verdict.kind == FrameDecoder::Kind::kNeedMore) break;
     FrameParse& parse = decoder.EndFrame();
     const absl::string_view body = input.substr(verdict.frame_bytes(), verdict.body_bytes);
-    absl::StrAppend(&text, Describe(input.substr(verdict.skip_bytes), parse), body);
+    absl::StrAppend(&text, describe(input.substr(verdict.skip_bytes, verdict.payload_bytes), parse),
+                    body);
     parse.ClearFields();
     input.remove_prefix(verdict.frame_bytes() + body.size());
+  }
+  return text;
+}
+
+// The bytes of the next receive.
+absl::string_view TakeSome(absl::string_view& input, std::minstd_rand& random) {
+  const size_t most_bytes = random() % 2 == 0 ? 4 : std::max<size_t>(300, input.size() / 4);
+  const absl::string_view bytes = input.substr(0, 1 + random() % most_bytes);
+  input.remove_prefix(bytes.size());
+  return bytes;
+}
+
+std::string ReceiveAsConnector(const FrameDecoder& decoder, absl::string_view input,
+                               uint32_t seed) {
+  std::minstd_rand random(seed);
+  ConnectorInput connection(decoder, /*kept_frame_bytes=*/kTildeBytes);
+  connection.LimitFrames(kMostFrameBytes);
+  std::string text;
+  std::string kept;
+  const auto note = [&](const ConnectorInput::Part& part) {
+    text += part.is_body_piece ? std::string(part.bytes) : absl::StrCat("[", part.bytes, "]");
+    if (part.storage != nullptr && random() % 2 == 0) kept.swap(*part.storage);
+    return true;
+  };
+  while (!input.empty()) {
+    // The copy ends with the receive, as a receive buffer's bytes do.
+    const std::string bytes(TakeSome(input, random));
+    if (!connection.Receive(bytes, note).ok()) return text + kInvalid;
   }
   return text;
 }
@@ -72,10 +108,7 @@ class Receiver final : private ReceiveMemory {
   std::string Receive(absl::string_view input) {
     Status status = Status::kNeedMore;
     while (!input.empty() && status != Status::kInvalid) {
-      const size_t most_bytes = OneIn(2) ? 4 : std::max<size_t>(300, input.size() / 4);
-      const absl::string_view bytes = input.substr(0, 1 + random_() % most_bytes);
-      input.remove_prefix(bytes.size());
-      receive_.Append(Buffer::CopyOf(bytes), *this);
+      receive_.Append(Buffer::CopyOf(TakeSome(input, random_)), *this);
       if (OneIn(8)) Migrate();
       if (input.empty() || OneIn(2)) status = TakeFrames();
     }
@@ -162,6 +195,13 @@ class Receiver final : private ReceiveMemory {
   int64_t declared_bytes_ = 0;  // the need at the last charge
 };
 
+void CheckLines(uint32_t max_line_bytes, absl::string_view input, uint32_t seed) {
+  const LinesWithBodies decoder(max_line_bytes);
+  const std::string expected = Expected(input, max_line_bytes);
+  CHECK(Receiver(decoder, seed).Receive(input) == expected) << "seed " << seed;
+  CHECK(ReceiveAsConnector(decoder, input, seed) == expected) << "seed " << seed;
+}
+
 }  // namespace
 
 FrameDecoder::Verdict LinesWithBodies::Inspect(absl::string_view bytes, size_t seen_bytes) const {
@@ -170,13 +210,14 @@ FrameDecoder::Verdict LinesWithBodies::Inspect(absl::string_view bytes, size_t s
 }
 
 void CheckFraming(absl::string_view input, uint32_t seed) {
-  const LinesWithBodies decoder;
-  CHECK_EQ(Receiver(decoder, seed).Receive(input), Expected(input, LinesWithBodies::kMaxLineBytes))
-      << "seed " << seed;
+  CheckLines(LinesWithBodies::kMaxLineBytes, input, seed);
 }
 
 void CheckStateful(const FrameDecoder& decoder, absl::string_view input, uint32_t seed) {
-  CHECK(Receiver(decoder, seed).Receive(input) == ExpectedCommands(decoder, input))
+  CHECK(Receiver(decoder, seed).Receive(input) == ExpectedCommands(decoder, input, Describe))
+      << "seed " << seed;
+  CHECK(ReceiveAsConnector(decoder, input, seed) ==
+        ExpectedCommands(decoder, input, DescribePayload))
       << "seed " << seed;
 }
 
@@ -191,9 +232,7 @@ void CheckLargeFrames(absl::string_view input, uint32_t seed) {
     bytes.append(byte == '~' && ++tilde_count <= kMostTildes ? kTildeBytes : 1, byte);
   }
   CheckCommands(bytes, seed);
-  constexpr uint32_t kLongLineBytes = 2 * kTildeBytes;
-  const LinesWithBodies lines(kLongLineBytes);
-  CHECK(Receiver(lines, seed).Receive(bytes) == Expected(bytes, kLongLineBytes)) << "seed " << seed;
+  CheckLines(2 * kTildeBytes, bytes, seed);
 }
 
 }  // namespace gyre

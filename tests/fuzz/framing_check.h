@@ -1,5 +1,6 @@
 // The property behind framing_fuzz: frames, parses and bodies come out the same however the bytes
-// are cut, memory is refused and the connection is moved.
+// are cut, memory is refused and the connection is moved. A connector gets the same frames and
+// bodies as a server.
 #ifndef GYRE_TESTS_FUZZ_FRAMING_CHECK_H_
 #define GYRE_TESTS_FUZZ_FRAMING_CHECK_H_
 

@@ -60,6 +60,15 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "connector_input_test",
+    deps = [
+        "//engine/network:connector",
+        "//engine/network:frame_decoder",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
     name = "connector_test",
     tags = ["notsan"],
     deps = [
