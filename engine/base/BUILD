@@ -147,6 +147,15 @@ gyre_cc_library(
     deps = [
         ":limits",
         ":round_up",
+    ],
+)
+
+gyre_cc_library(
+    name = "prefetch_list",
+    hdrs = ["prefetch_list.h"],
+    deps = [
+        ":limits",
+        ":working_set",
         "//tools/third_party:absl",
     ],
 )

@@ -13,8 +13,6 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "absl/container/inlined_vector.h"
-#include "absl/types/span.h"
 #include "engine/base/limits.h"
 #include "engine/base/round_up.h"
 
@@ -72,31 +70,6 @@ class WorkingSet {
   // A range is the address of its first line plus its count of lines, and 0 ends the list.
   // Relaxed: a reader may see ranges of two recordings.
   std::array<std::atomic<uintptr_t>, kMaxRanges> ranges_ = {};
-};
-
-// The sets of the objects that a loop is about to visit. Borrows the sets.
-class PrefetchList {
- public:
-  // More sets at once would displace the first ones.
-  static constexpr size_t kMaxSets = 64;
-
-  void Add(const WorkingSet& set) {
-    if (sets_.size() >= kMaxSets) return;
-    sets_.push_back(&set);
-    __builtin_prefetch(&set);  // the set is as cold as the memory that it lists
-  }
-  // A lone object is likely to be that of the last loop, and so to be cached.
-  absl::Span<const WorkingSet* const> chosen() const {
-    return {sets_.data(), sets_.size() == 1 ? 0 : sets_.size()};
-  }
-  void Prefetch() const {
-    for (const WorkingSet* set : chosen()) {
-      set->ForEachLine([](const void* line) { __builtin_prefetch(line); });
-    }
-  }
-
- private:
-  absl::InlinedVector<const WorkingSet*, kMaxSets> sets_;
 };
 
 }  // namespace gyre

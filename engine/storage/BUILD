@@ -92,6 +92,7 @@ gyre_cc_library(
     deps = [
         ":parallel_for",
         ":preload",
+        "//engine/base:prefetch_list",
         "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
     ],

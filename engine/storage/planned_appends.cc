@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "engine/base/prefetch_list.h"
 #include "engine/storage/preload.h"
 
 namespace gyre {
@@ -22,7 +23,10 @@ void PreloadIdleLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
 
 void RollDueLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms, ThreadRange threads) {
   std::vector<PlannedAppend> due;
+  PrefetchList logs;
+  for (const PlannedAppend& append : appends) logs.Add(append.log->working_set());
   for (const PlannedAppend& append : appends) {
+    logs.Advance();
     if (append.log->ExpectsRollFor(append.records, now_ms)) due.push_back(append);
   }
   if (due.size() < 2) return;

@@ -201,6 +201,9 @@ void Partition::OnStartMoved(PartitionLog& /*log*/) {
 void Partition::AddToWorkingSet(WorkingSet::Recorder& set) const {
   set.Add(this);
   watches_->AddToWorkingSet(set);
+  if (!mutex_.TryLock()) return;
+  set.Add(state_.assignment().replicas.data());
+  mutex_.Unlock();
 }
 
 // --- Requests.

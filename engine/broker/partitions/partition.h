@@ -69,6 +69,12 @@ class Partition final : public RefCounted, private LogListener {
   const TopicPartition& topic_partition() const { return log_->topic_partition(); }
   const Uuid& topic_id() const { return topic_id_; }
   PartitionLog& log() const { return *log_; }
+  // Prefetches the memory of a new reference, of log() and of CheckLeader.
+  void PrefetchForLookup() const {
+    __builtin_prefetch(this);
+    __builtin_prefetch(&watches_);
+    __builtin_prefetch(&why_deleted_);
+  }
   // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
   // Fired by each change that a consumer's Fetch reports.

@@ -45,6 +45,16 @@ bool HasReplica(const MetadataImage& image, const TopicPartition& topic_partitio
          absl::c_linear_search(topic->partitions[index].replicas, node_id);
 }
 
+void PrefetchSome(absl::Span<const PartitionRef> partitions, size_t count,
+                  ReplicaManager::IndexAt index_at) {
+  // The caller holds a lock that all partitions of the topic share.
+  constexpr size_t kMaxCount = 256;
+  for (size_t i = 0; i < std::min(count, kMaxCount); ++i) {
+    const auto index = static_cast<size_t>(index_at(i));
+    if (index < partitions.size() && partitions[index]) partitions[index]->PrefetchForLookup();
+  }
+}
+
 }  // namespace
 
 absl::Status ReplicaManager::UnmadePartitions::Describe() const {
@@ -91,6 +101,22 @@ PartitionRef ReplicaManager::Find(const Uuid& topic_id, int32_t partition) const
   const auto it = shard.topics_by_id.find(topic_id);
   const auto index = static_cast<size_t>(partition);
   return it == shard.topics_by_id.end() || index >= it->second.size() ? nullptr : it->second[index];
+}
+
+void ReplicaManager::Prefetch(absl::string_view topic, size_t count, IndexAt index_at) const {
+  if (count < 2 || topic.size() > kMaxTopicNameLength) return;
+  const Shard& shard = ShardOf(topic);
+  MutexLock lock(shard.mutex);
+  const auto it = shard.topics.find(topic);
+  if (it != shard.topics.end()) PrefetchSome(it->second, count, index_at);
+}
+
+void ReplicaManager::Prefetch(const Uuid& topic_id, size_t count, IndexAt index_at) const {
+  if (count < 2) return;
+  const Shard& shard = ShardOf(topic_id);
+  MutexLock lock(shard.mutex);
+  const auto it = shard.topics_by_id.find(topic_id);
+  if (it != shard.topics_by_id.end()) PrefetchSome(it->second, count, index_at);
 }
 
 bool ReplicaManager::IsOffline(absl::string_view topic, int32_t partition) const {

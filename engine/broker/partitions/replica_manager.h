@@ -9,6 +9,7 @@
 #define GYRE_ENGINE_BROKER_PARTITIONS_REPLICA_MANAGER_H_
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -20,6 +21,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
@@ -67,6 +69,10 @@ class ReplicaManager {
   // Null when this broker has no such partition.
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
   PartitionRef Find(const Uuid& topic_id, int32_t partition) const;
+  // Overlaps the cache misses of the calls of Find that follow for `count` partitions of a topic.
+  using IndexAt = absl::FunctionRef<int32_t(size_t)>;
+  void Prefetch(absl::string_view topic, size_t count, IndexAt index_at) const;
+  void Prefetch(const Uuid& topic_id, size_t count, IndexAt index_at) const;
   // In no particular order.
   std::vector<PartitionRef> All() const;
   // By topic and index, for work whose order has effects. The order of All differs from process to

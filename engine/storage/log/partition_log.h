@@ -423,6 +423,10 @@ class PartitionLog : public Flushable,
 
   PartitionLog(std::string path, const TopicPartition& topic_partition, const Uuid& topic_id,
                const PartitionLogOptions& options);
+  static std::shared_ptr<PartitionLog> MakeShared(const std::string& path,
+                                                  const TopicPartition& topic_partition,
+                                                  const Uuid& topic_id,
+                                                  const PartitionLogOptions& options);
 
   LogLoader MakeLoader();
   // The steps of Open that may fail.
@@ -462,9 +466,8 @@ class PartitionLog : public Flushable,
   // segment. `previous_crc` is absent for a run that bypasses the WAL.
   void AddToWal(const Run& run, const FileRef& file, int64_t position,
                 std::optional<uint32_t> previous_crc) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  // Notes the memory that the append of `request` has touched, once in several runs.
-  void MaybeRecordWorkingSet(const AppendRequest& request, const LogSegment& segment)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Notes the memory that a run has touched, once in several runs.
+  void MaybeRecordWorkingSet(const LogSegment& segment) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Measures the disk if `request` awaits room; false when the request is refused.
   bool Admit(AppendRequest* request);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.

@@ -1,5 +1,6 @@
 // Appending to a log: validation, the writer's turn, and the runs that the writer stores.
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -32,6 +33,8 @@ constexpr int kMaxWriterPasses = 8;
 constexpr int64_t kTailStaysCachedMs = 1000;
 // A working set follows a roll or a reopened file within this many runs.
 constexpr int kRunsPerRecording = 32;
+// make_shared puts the reference counts in front of the log.
+constexpr size_t kSharedCountsBytes = std::max(2 * sizeof(void*), alignof(PartitionLog));
 
 void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
   request->error = error;
@@ -480,23 +483,23 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   AddToWal(run, segment.file(), extent.size_bytes - run.size_bytes, previous_crc);
   appended_bytes_.store(appended_bytes + run.size_bytes, std::memory_order_relaxed);
   MaybePrepareRoll(extent.size_bytes, config);
-  MaybeRecordWorkingSet(*run.requests[0], segment);
+  MaybeRecordWorkingSet(segment);
   if (refused_at_ns_.load(std::memory_order_relaxed) >= 0) {
     refused_at_ns_.store(-1, std::memory_order_relaxed);
   }
 }
 
-void PartitionLog::MaybeRecordWorkingSet(const AppendRequest& request, const LogSegment& segment) {
+void PartitionLog::MaybeRecordWorkingSet(const LogSegment& segment) {
   const bool is_due = runs_since_recording_ == 0;
   runs_since_recording_ = (runs_since_recording_ + 1) % kRunsPerRecording;
   if (!is_due) return;
   WorkingSet::Recorder set(working_set_);
-  set.Add(this);
-  set.Add(&segment);
+  set.Add(std::bit_cast<const void*>(std::bit_cast<uintptr_t>(this) - kSharedCountsBytes),
+          kSharedCountsBytes + sizeof(*this));
+  segments_.AddToWorkingSet(set);
+  if (wal() != nullptr) wal()->AddToWorkingSet(set, *this);
   segment.file()->AddToWorkingSet(set);
-  if (IsJudged(request)) {
-    producers_.state().AddToWorkingSet(set, RecordBatchView(request.header).producer_id());
-  }
+  producers_.state().AddToWorkingSet(set);
   listeners_.AddToWorkingSet(set);
 }
 

@@ -9,12 +9,25 @@
 
 namespace gyre {
 
+std::shared_ptr<PartitionLog> PartitionLog::MakeShared(const std::string& path,
+                                                       const TopicPartition& topic_partition,
+                                                       const Uuid& topic_id,
+                                                       const PartitionLogOptions& options) {
+  // make_shared needs a public constructor.
+  struct Shared final : PartitionLog {
+    Shared(const std::string& path, const TopicPartition& topic_partition, const Uuid& topic_id,
+           const PartitionLogOptions& options)
+        : PartitionLog(path, topic_partition, topic_id, options) {}
+  };
+  return std::make_shared<Shared>(path, topic_partition, topic_id, options);
+}
+
 absl::StatusOr<std::shared_ptr<PartitionLog>> PartitionLog::Create(
     const std::string& path, const TopicPartition& topic_partition, const Uuid& topic_id,
     const PartitionLogOptions& options) {
   FileSystem& file_system = *options.file_system;
   GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(path));
-  std::shared_ptr<PartitionLog> log(new PartitionLog(path, topic_partition, topic_id, options));
+  std::shared_ptr<PartitionLog> log = MakeShared(path, topic_partition, topic_id, options);
   GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system, path, 0));
   // This write syncs the directory, and so the segment's names too.
   GYRE_RETURN_IF_ERROR(WriteTopicId(file_system, path, topic_id));
@@ -28,7 +41,7 @@ std::shared_ptr<PartitionLog> PartitionLog::Open(const std::string& path,
                                                  int64_t recovery_point, int64_t log_start_offset,
                                                  const PartitionLogOptions& options,
                                                  const LogSummary* summary) {
-  std::shared_ptr<PartitionLog> log(new PartitionLog(path, topic_partition, Uuid(), options));
+  std::shared_ptr<PartitionLog> log = MakeShared(path, topic_partition, Uuid(), options);
   LogLoader loader = log->MakeLoader();
   const absl::Status status = log->Load(loader, clean, recovery_point, log_start_offset, summary);
   log->findings_ = loader.findings();

@@ -18,10 +18,15 @@ ProducerState::~ProducerState() {
   if (budget_ != nullptr) budget_->Update(reported_count_, 0);
 }
 
+const Producer* ProducerState::Find(int64_t producer_id) const {
+  if (last_staged_ != nullptr && last_staged_->first == producer_id) return &last_staged_->second;
+  const auto found = producers_.find(producer_id);
+  return found == producers_.end() ? nullptr : &found->second;
+}
+
 ProducerVerdict ProducerState::Check(const RecordBatchView& header, TransactionVersion version,
                                      VerificationGuard guard) const {
-  const auto found = producers_.find(header.producer_id());
-  const Producer* known = found == producers_.end() ? nullptr : &found->second;
+  const Producer* const known = Find(header.producer_id());
   ProducerVerdict verdict = known == nullptr ? ProducerVerdict() : known->Check(header);
   if (!header.is_transactional() || verdict.original != nullptr ||
       verdict.error == ErrorCode::kInvalidProducerEpoch) {
@@ -70,8 +75,8 @@ ProducerVerdict ProducerState::CheckOpening(const RecordBatchView& header, const
 }
 
 ProducerVerdict ProducerState::CheckMarker(const TransactionMarker& marker) const {
-  const auto found = producers_.find(marker.producer.id);
-  return found == producers_.end() ? ProducerVerdict() : found->second.CheckMarker(marker);
+  const Producer* const known = Find(marker.producer.id);
+  return known == nullptr ? ProducerVerdict() : known->CheckMarker(marker);
 }
 
 VerificationGuard ProducerState::IssueGuard(const RecordBatchView& header, int64_t now_ms) {
@@ -80,8 +85,13 @@ VerificationGuard ProducerState::IssueGuard(const RecordBatchView& header, int64
 }
 
 Producer& ProducerState::StageProducer(const RecordBatchView& header, int64_t now_ms) {
-  const auto [entry, was_unknown] = producers_.try_emplace(header.producer_id());
-  auto& [id, producer] = *entry;
+  bool was_unknown = false;
+  if (last_staged_ == nullptr || last_staged_->first != header.producer_id()) {
+    const auto [entry, is_new] = producers_.try_emplace(header.producer_id());
+    last_staged_ = &*entry;
+    was_unknown = is_new;
+  }
+  auto& [id, producer] = *last_staged_;
   if (undo_.empty() || undo_.back().producer_id != id) undo_.push_back({id, was_unknown, producer});
   producer.seen_at_ms = now_ms;
   return producer;
@@ -135,6 +145,7 @@ void ProducerState::Commit() {
 }
 
 void ProducerState::RollBack() {
+  last_staged_ = nullptr;
   steps_.clear();
   for (; !undo_.empty(); undo_.pop_back()) {
     const Undo& undo = undo_.back();
@@ -149,6 +160,7 @@ void ProducerState::RollBack() {
 void ProducerState::Expire(int64_t now_ms, int64_t expiration_ms) {
   DCHECK(undo_.empty());
   const int64_t quiet_since_ms = now_ms - std::min(expiration_ms, kRetryWindowMs);
+  last_staged_ = nullptr;
   absl::erase_if(producers_, [&](const auto& entry) {
     const Producer& producer = entry.second;
     return producer.timestamp <= now_ms - expiration_ms && producer.seen_at_ms <= quiet_since_ms &&
@@ -163,6 +175,7 @@ void ProducerState::Expire(int64_t now_ms, int64_t expiration_ms) {
 
 void ProducerState::Reset(ProducerMap producers, int64_t now_ms) {
   DCHECK(undo_.empty());
+  last_staged_ = nullptr;
   producers_ = std::move(producers);
   for (auto& [id, producer] : producers_) producer.seen_at_ms = now_ms;
   guards_.Clear();
@@ -178,15 +191,15 @@ std::set<OpenTransaction> ProducerState::OpenTransactionSet() const {
   return open;
 }
 
-void ProducerState::AddToWorkingSet(WorkingSet::Recorder& set, int64_t producer_id) const {
-  const auto found = producers_.find(producer_id);
-  if (found == producers_.end()) return;
-  set.Add(&*found);
+void ProducerState::AddToWorkingSet(WorkingSet::Recorder& set) const {
+  set.Add(last_staged_);
   set.Add(undo_.data());
 }
 
 void ProducerState::CheckInvariants(int64_t log_end_offset) const {
   CHECK(undo_.empty()) << "a run was neither committed nor rolled back";
+  CHECK(last_staged_ == nullptr ||
+        std::ranges::any_of(producers_, [&](const auto& each) { return &each == last_staged_; }));
   if (budget_ != nullptr) CHECK_EQ(reported_count_, std::ssize(producers_));
   CHECK_EQ(open_count_, std::ssize(OpenTransactionSet()));
   for (const auto& [id, producer] : producers_) {
@@ -237,6 +250,7 @@ void ProducerState::ForgetOldest(int64_t count) {
   }
   const auto kept = offsets_and_ids.begin() + std::min(count, std::ssize(offsets_and_ids));
   std::nth_element(offsets_and_ids.begin(), kept, offsets_and_ids.end());
+  last_staged_ = nullptr;
   for (auto old = offsets_and_ids.begin(); old != kept; ++old) producers_.erase(old->second);
 }
 

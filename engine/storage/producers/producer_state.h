@@ -80,8 +80,8 @@ class ProducerState {
   void Reset(ProducerMap producers, int64_t now_ms);
   const ProducerMap& producers() const { return producers_; }
   std::set<OpenTransaction> OpenTransactionSet() const;
-  // Adds the memory that the next batch of that producer touches.
-  void AddToWorkingSet(WorkingSet::Recorder& set, int64_t producer_id) const;
+  // Adds the memory that the next batch of the last producer touches.
+  void AddToWorkingSet(WorkingSet::Recorder& set) const;
   // Ends the process, in every build, if the state cannot be that of a log with this end.
   void CheckInvariants(int64_t log_end_offset) const;
 
@@ -93,6 +93,7 @@ class ProducerState {
   };
 
   // The producer of `header`, which RollBack will restore.
+  const Producer* Find(int64_t producer_id) const;
   Producer& StageProducer(const RecordBatchView& header, int64_t now_ms);
   // The rules for a batch that would be the first of its transaction here. `known` may be null.
   ProducerVerdict CheckOpening(const RecordBatchView& header, const Producer* known,
@@ -106,6 +107,8 @@ class ProducerState {
   int64_t reported_count_ = 0;
   int64_t open_count_ = 0;  // of transactions, without the staged steps
   ProducerMap producers_;
+  // Saves the table's cache misses, which no working set can list. Null after any removal.
+  ProducerMap::value_type* last_staged_ = nullptr;
   VerificationGuards guards_;
   std::vector<Undo> undo_;
   std::vector<TransactionStep> steps_;

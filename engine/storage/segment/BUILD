@@ -76,6 +76,7 @@ gyre_cc_library(
     hdrs = ["log_segments.h"],
     deps = [
         ":log_segment",
+        "//engine/base:working_set",
         "//engine/concurrent:mutex",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

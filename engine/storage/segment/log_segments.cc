@@ -29,6 +29,12 @@ LogSegmentRef LogSegments::Active() const {
   return segments_.back();
 }
 
+void LogSegments::AddToWorkingSet(WorkingSet::Recorder& set) const {
+  MutexLock lock(mutex_);
+  set.Add(&segments_.back());
+  set.Add(segments_.back().get());
+}
+
 size_t LogSegments::IndexAbove(int64_t offset) const {
   return static_cast<size_t>(std::ranges::upper_bound(segments_, offset, {}, BaseOf) -
                              segments_.begin());

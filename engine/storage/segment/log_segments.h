@@ -14,6 +14,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
+#include "engine/base/working_set.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/storage/segment/log_segment.h"
 
@@ -35,6 +36,8 @@ class LogSegments {
   // OUT_OF_RANGE when there is none up to the end of the log.
   absl::StatusOr<LogSegment::Batch> FindBatch(int64_t offset, LogSegmentRef* segment,
                                               LogSegment::Extent* extent) const;
+  // Adds the memory that Active touches.
+  void AddToWorkingSet(WorkingSet::Recorder& set) const;
   int count() const;
   int64_t size_bytes() const;
   // Negative when no record has a timestamp.

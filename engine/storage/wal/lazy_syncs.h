@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "engine/base/working_set.h"
 #include "engine/storage/wal/wal_client.h"
 #include "engine/storage/wal/wal_config.h"
 #include "engine/storage/wal/wal_space.h"
@@ -58,6 +59,9 @@ class LazySyncs {
   bool Contains(const Client& log) const {
     const size_t index = IndexOf(log);
     return index < logs_.size() && logs_[index].log.get() == &log;
+  }
+  void AddToWorkingSet(WorkingSet::Recorder& set, const Client& log) const {
+    if (Contains(log)) set.Add(&logs_[IndexOf(log)]);
   }
   bool AreAllSynced() const;
   bool is_syncing() const { return running_count_ > 0; }

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "engine/base/copy_bytes.h"
-#include "engine/base/working_set.h"
+#include "engine/base/prefetch_list.h"
 #include "engine/concurrent/atomic_max.h"
 #include "engine/concurrent/notify_batch.h"
 #include "engine/fs/file_error.h"
@@ -94,6 +94,11 @@ std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>
   }
   if (has_work) Advance();
   return end_entry;
+}
+
+void WriteAheadLog::AddToWorkingSet(WorkingSet::Recorder& set, const wal::Client& log) {
+  MutexLock lock(mutex_);
+  lazy_syncs_.AddToWorkingSet(set, log);
 }
 
 void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run& run) {
@@ -319,8 +324,10 @@ void WriteAheadLog::OnWritten() {
       const NotifyBatch batch;
       PrefetchList logs;
       for (const Frame::Member& member : frame->members) logs.Add(member.log->working_set());
-      logs.Prefetch();
-      for (const auto& [log, coverage] : frame->members) log->OnEntryWritten(coverage);
+      for (const auto& [log, coverage] : frame->members) {
+        logs.Advance();
+        log->OnEntryWritten(coverage);
+      }
     }
     frame->members.clear();
   }

@@ -107,6 +107,15 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "prefetch_list_test",
+    deps = [
+        "//engine/base:limits",
+        "//engine/base:prefetch_list",
+        "//engine/base:working_set",
+    ],
+)
+
+gyre_cc_test(
     name = "working_set_test",
     deps = [
         "//engine/base:limits",

@@ -73,18 +73,5 @@ TEST_F(WorkingSetTest, SurplusRangesAreLeftOutAndTheNextRecordingReplacesAll) {
   EXPECT_EQ(Recorded(), Lines{50});
 }
 
-TEST(PrefetchListTest, LeavesOutALoneSetAndThoseBeyondTheLimit) {
-  const std::vector<WorkingSet> sets(PrefetchList::kMaxSets + 1);
-  PrefetchList list;
-  EXPECT_TRUE(list.chosen().empty());
-  list.Add(sets[0]);
-  EXPECT_TRUE(list.chosen().empty());
-  list.Add(sets[1]);
-  EXPECT_EQ(list.chosen().size(), 2u);
-  for (size_t i = 2; i < sets.size(); ++i) list.Add(sets[i]);
-  ASSERT_EQ(list.chosen().size(), PrefetchList::kMaxSets);
-  EXPECT_EQ(list.chosen().back(), &sets[PrefetchList::kMaxSets - 1]);
-}
-
 }  // namespace
 }  // namespace gyre

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "engine/base/prefetch_list.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
@@ -75,6 +76,8 @@ void FetchOperation::AddPartitions(const std::vector<proto::FetchRequest::Topic>
     topic.name = std::string(from.topic);
     topic.id = from.topic_id;
     topic.partitions.resize(from.partitions.size());
+    services_.replicas.Prefetch(topic.name, from.partitions.size(),
+                                [&](size_t p) { return from.partitions[p].partition; });
     const bool is_allowed = MayRead(topic);
     for (size_t p = 0; p < topic.partitions.size(); ++p, ++partition_count_) {
       PartitionState& state = topic.partitions[p];
@@ -215,6 +218,11 @@ int64_t FetchOperation::MaybePreload() {
   return 0;
 }
 
+bool FetchOperation::MayHaveNews(const PartitionState& state) {
+  // Without a session, a request also names all idle partitions.
+  return state.partition && state.watch != nullptr && !state.watch->is_unchanged();
+}
+
 void FetchOperation::ReadEach() {
   needs_read_ = !MayBlock() && partition_count_ > kMaxInlinePartitionCount;
   is_at_tail_ = suits_processor_ = true;
@@ -223,9 +231,17 @@ void FetchOperation::ReadEach() {
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
   ColdReadLimit cold_limit(MaybePreload());
+  if (needs_read_) return;
+  PrefetchList logs;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
+      if (MayHaveNews(state)) logs.Add(state.partition->log().working_set());
+    }
+  }
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (needs_read_) return;
+      if (MayHaveNews(state)) logs.Advance();
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;

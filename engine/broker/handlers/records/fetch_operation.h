@@ -119,6 +119,8 @@ class FetchOperation final : public DelayedOperation {
   void FindPartition(const TopicState& topic, PartitionState& state) const;
   // Sets needs_read_ to whether the thread must not block, and leaves the read to a handler.
   void ReadAll();
+  // Whether the partition has changed since its last read, as far as a session tells.
+  static bool MayHaveNews(const PartitionState& state);
   void ReadEach();
   Offset VisibleEndOf(const Partition& partition) const;
   // False where a throttle or a nearer replica may keep the records back.

@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "engine/base/prefetch_list.h"
 #include "engine/base/ref_ptr.h"
-#include "engine/base/working_set.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/handlers/records/outgoing_records.h"
@@ -68,17 +68,6 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
   }
   // A processor leaves each append that might wait to a handler, so those waits overlap anyway.
   if (!context_.starts_on_processor()) PrepareLogs();
-  PrefetchLogs();
-}
-
-void ProduceOperation::PrefetchLogs() const {
-  PrefetchList logs;
-  for (const TopicState& topic : topics_) {
-    for (const PartitionState& state : topic.partitions) {
-      if (state.error == ErrorCode::kNone) logs.Add(state.partition->log().working_set());
-    }
-  }
-  logs.Prefetch();
 }
 
 void ProduceOperation::PrepareLogs() const {
@@ -102,6 +91,12 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
     topic.partitions[p].index = from.partition_data[p].index;
   }
   const bool by_id = context_.version() >= kFirstVersionWithTopicIds;
+  const auto index_at = [&](size_t p) { return topic.partitions[p].index; };
+  if (by_id) {
+    services_.replicas.Prefetch(topic.id, topic.partitions.size(), index_at);
+  } else {
+    services_.replicas.Prefetch(from.name, topic.partitions.size(), index_at);
+  }
   MetadataImage::TopicPtr owner_of_name;
   const absl::string_view name = by_id ? FindById(topic, owner_of_name) : from.name;
   const ErrorCode topic_error =
@@ -158,9 +153,16 @@ void ProduceOperation::Start(const ExpandedBatches& expanded) {
   // A follower that woke for the first batch would fetch the others only after its sync.
   std::optional<NotifyBatch> batch;
   if (!services_.replicas.is_standalone()) batch.emplace();
+  PrefetchList logs;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
+      if (state.error == ErrorCode::kNone) logs.Add(state.partition->log().working_set());
+    }
+  }
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;
+      logs.Advance();
       unfinished_appends_.fetch_add(1, std::memory_order_relaxed);
       state.append.expanded_payload = expanded.PayloadOf(state.append.records);
       state.partition->AppendAsLeader(&state.append);

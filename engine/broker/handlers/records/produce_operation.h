@@ -77,7 +77,6 @@ class ProduceOperation final : public DelayedOperation {
   // The name points into a partition or into `image`.
   absl::string_view FindById(TopicState& topic, MetadataImage::TopicPtr& image) const;
   void PrepareLogs() const;
-  void PrefetchLogs() const;
   void PrepareAppend(absl::string_view records, PartitionState& state);
   static void OnAppended(AppendRequest* append);
   void FinishAppend();

@@ -45,6 +45,10 @@ TEST_F(PrefetchTest, TheFirstAppendRecordsTheObjectsOfEveryLayer) {
   const Producer* producer = nullptr;
   log().VisitProducers([&](const ProducerMap& producers) { producer = &producers.at(7); });
   EXPECT_TRUE(IsRecorded(producer));
+  const int32_t* replica = nullptr;
+  partition()->Inspect(
+      [&](const ReplicaState& state) { replica = state.assignment().replicas.data(); });
+  EXPECT_TRUE(IsRecorded(replica));
 }
 
 TEST_F(PrefetchTest, TheSetFollowsARoll) {

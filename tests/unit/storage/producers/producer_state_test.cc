@@ -39,6 +39,25 @@ TEST(ProducerStateTest, AProducerExpiresByTheTimestampOfItsLastBatch) {
   EXPECT_TRUE(Check(state, IdempotentBatch(1, 0, 9)).is_new_batch());
 }
 
+TEST(ProducerStateTest, TheLastWriterIsUnknownAfterItsRemoval) {
+  ProducerState state;
+  const std::string first = IdempotentBatch(1, 0, 0);
+  const auto expect_unknown = [&] {
+    state.CheckInvariants(/*log_end_offset=*/10);
+    EXPECT_TRUE(Check(state, first).is_new_batch());
+    Store(state, first);
+    EXPECT_NE(Check(state, first).original, nullptr);
+    EXPECT_EQ(state.producers().size(), 1u);
+  };
+  state.Stage(RecordBatchView(first), kTestNow);
+  state.RollBack();
+  expect_unknown();
+  state.Reset({}, kTestNow);
+  expect_unknown();
+  state.Expire(kTestNow + 2 * kDayMs, kDayMs);
+  expect_unknown();
+}
+
 TEST(ProducerStateTest, AProducerOfOldRecordsOutlastsTheRetryWindow) {
   ProducerState state;
   Store(state, IdempotentBatch(1, 0, 0, 1, 5));
