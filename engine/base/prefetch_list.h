@@ -39,6 +39,7 @@ class PrefetchList {
     if (next_ + 1 < sets_.size()) {
       const char* const after = reinterpret_cast<const char*>(sets_[next_ + 1]);
       for (size_t at = 0; at < sizeof(WorkingSet); at += kCacheLineBytes) prefetch(after + at);
+      prefetch(after + sizeof(WorkingSet) - 1);  // A set need not begin on a line.
     }
     if (next_ < sets_.size()) sets_[next_++]->ForEachLine(prefetch);
   }

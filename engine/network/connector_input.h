@@ -4,7 +4,7 @@
 //
 // Threads: its connector's owner.
 // Owns: the start of a frame, and the decoder's state.  Borrows: the decoder.
-// Invariant: the decoder looks at a frame at most once for each receive.
+// Invariant: every received byte is delivered once and in order, or belongs to the frame under way.
 #ifndef GYRE_ENGINE_NETWORK_CONNECTOR_INPUT_H_
 #define GYRE_ENGINE_NETWORK_CONNECTOR_INPUT_H_
 

@@ -72,7 +72,7 @@ class Partition final : public RefCounted, private LogListener {
   // Prefetches the memory of a new reference, of log() and of CheckLeader.
   void PrefetchForLookup() const {
     __builtin_prefetch(this);
-    __builtin_prefetch(&watches_);
+    __builtin_prefetch(&log_);
     __builtin_prefetch(&why_deleted_);
   }
   // The purgatory key of requests that wait for this partition.

@@ -19,7 +19,7 @@ ProducerState::~ProducerState() {
 }
 
 const Producer* ProducerState::Find(int64_t producer_id) const {
-  if (last_staged_ != nullptr && last_staged_->first == producer_id) return &last_staged_->second;
+  if (WasStagedLast(producer_id)) return last_staged_;
   const auto found = producers_.find(producer_id);
   return found == producers_.end() ? nullptr : &found->second;
 }
@@ -85,13 +85,15 @@ VerificationGuard ProducerState::IssueGuard(const RecordBatchView& header, int64
 }
 
 Producer& ProducerState::StageProducer(const RecordBatchView& header, int64_t now_ms) {
+  const int64_t id = header.producer_id();
   bool was_unknown = false;
-  if (last_staged_ == nullptr || last_staged_->first != header.producer_id()) {
-    const auto [entry, is_new] = producers_.try_emplace(header.producer_id());
-    last_staged_ = &*entry;
+  if (!WasStagedLast(id)) {
+    const auto [entry, is_new] = producers_.try_emplace(id);
+    last_staged_ = &entry->second;
+    last_staged_id_ = id;
     was_unknown = is_new;
   }
-  auto& [id, producer] = *last_staged_;
+  Producer& producer = *last_staged_;
   if (undo_.empty() || undo_.back().producer_id != id) undo_.push_back({id, was_unknown, producer});
   producer.seen_at_ms = now_ms;
   return producer;
@@ -198,8 +200,7 @@ void ProducerState::AddToWorkingSet(WorkingSet::Recorder& set) const {
 
 void ProducerState::CheckInvariants(int64_t log_end_offset) const {
   CHECK(undo_.empty()) << "a run was neither committed nor rolled back";
-  CHECK(last_staged_ == nullptr ||
-        std::ranges::any_of(producers_, [&](const auto& each) { return &each == last_staged_; }));
+  CHECK(last_staged_ == nullptr || last_staged_ == &producers_.at(last_staged_id_));
   if (budget_ != nullptr) CHECK_EQ(reported_count_, std::ssize(producers_));
   CHECK_EQ(open_count_, std::ssize(OpenTransactionSet()));
   for (const auto& [id, producer] : producers_) {

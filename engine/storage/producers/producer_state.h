@@ -92,8 +92,11 @@ class ProducerState {
     Producer before;
   };
 
-  // The producer of `header`, which RollBack will restore.
+  bool WasStagedLast(int64_t producer_id) const {
+    return last_staged_ != nullptr && last_staged_id_ == producer_id;
+  }
   const Producer* Find(int64_t producer_id) const;
+  // The producer of `header`, which RollBack will restore.
   Producer& StageProducer(const RecordBatchView& header, int64_t now_ms);
   // The rules for a batch that would be the first of its transaction here. `known` may be null.
   ProducerVerdict CheckOpening(const RecordBatchView& header, const Producer* known,
@@ -108,7 +111,8 @@ class ProducerState {
   int64_t open_count_ = 0;  // of transactions, without the staged steps
   ProducerMap producers_;
   // Saves the table's cache misses, which no working set can list. Null after any removal.
-  ProducerMap::value_type* last_staged_ = nullptr;
+  Producer* last_staged_ = nullptr;
+  int64_t last_staged_id_ = 0;
   VerificationGuards guards_;
   std::vector<Undo> undo_;
   std::vector<TransactionStep> steps_;

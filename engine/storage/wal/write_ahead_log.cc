@@ -97,8 +97,9 @@ std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>
 }
 
 void WriteAheadLog::AddToWorkingSet(WorkingSet::Recorder& set, const wal::Client& log) {
-  MutexLock lock(mutex_);
+  if (!mutex_.TryLock()) return;
   lazy_syncs_.AddToWorkingSet(set, log);
+  mutex_.Unlock();
 }
 
 void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run& run) {

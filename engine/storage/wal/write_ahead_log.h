@@ -117,7 +117,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   // Brings the lazy sync of `log` forward.
   void SyncSoon(const wal::Client& log);
   void OnSynced(wal::Client& log);
-  // Adds the memory that TryAdd touches for this log alone.
+  // Adds the memory that TryAdd touches for this log alone. Never waits.
   void AddToWorkingSet(WorkingSet::Recorder& set, const wal::Client& log);
   // Stops the WAL for good if `log` needs any entry.
   void OnOffline(wal::Client& log);

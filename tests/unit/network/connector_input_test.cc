@@ -1,4 +1,4 @@
-// tests/fuzz/framing_check.h covers the frames themselves; these tests cover their cost.
+// Costs, limits and resets. tests/fuzz/framing_check.h compares the frames with an oracle.
 #include "engine/network/connector_input.h"
 
 #include <cstddef>
@@ -97,6 +97,35 @@ TEST_F(ConnectorInputTest, AFrameOutlastsAResetDuringItsDelivery) {
   });
   EXPECT_TRUE(absl::IsCancelled(status));
   EXPECT_EQ(frames_, std::vector<std::string>{line});
+}
+
+// A frame ends before the next "<>", and the first of these bytes does not tell the end yet.
+class UpToTheNextMark final : public FrameDecoder {
+ public:
+  Verdict Inspect(absl::string_view bytes, size_t /*seen_bytes*/) const override {
+    const size_t mark = bytes.find("<>", 2);
+    if (mark == absl::string_view::npos) return Verdict::NeedMore();
+    return Verdict::Frame(2, static_cast<int64_t>(mark) - 2);
+  }
+  uint32_t max_undecided_bytes() const override { return 100; }
+};
+
+TEST(ConnectorInputLookaheadTest, BytesThatTheDecoderSawBeyondAFrameBeginTheNextFrame) {
+  const UpToTheNextMark decoder;
+  const absl::string_view stream = "<>one<>t<wo<><>four<>";
+  for (size_t receive_bytes = 1; receive_bytes <= stream.size(); ++receive_bytes) {
+    ConnectorInput input(decoder, kKeptBytes);
+    std::string text;
+    const auto note = [&](const ConnectorInput::Part& part) {
+      absl::StrAppend(&text, "[", part.bytes, "]");
+      if (part.storage != nullptr) part.storage->assign(100, 'x');
+      return true;
+    };
+    for (size_t at = 0; at < stream.size(); at += receive_bytes) {
+      ASSERT_TRUE(input.Receive(stream.substr(at, receive_bytes), note).ok());
+    }
+    EXPECT_EQ(text, "[one][t<wo][][four]") << receive_bytes;
+  }
 }
 
 }  // namespace

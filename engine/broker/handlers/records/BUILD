@@ -218,6 +218,7 @@ gyre_cc_library(
     deps = [
         ":produce_order",
         "//engine/base:limited_log",
+        "//engine/base:prefetch_list",
         "//engine/base:ref_ptr",
         "//engine/broker/api:broker_services",
         "//engine/broker/coordinator:quoted_for_log",

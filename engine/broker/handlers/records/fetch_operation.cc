@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "engine/base/prefetch_list.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
@@ -218,9 +217,19 @@ int64_t FetchOperation::MaybePreload() {
   return 0;
 }
 
-bool FetchOperation::MayHaveNews(const PartitionState& state) {
-  // Without a session, a request also names all idle partitions.
+bool FetchOperation::IsWorthPrefetching(const PartitionState& state) {
   return state.partition && state.watch != nullptr && !state.watch->is_unchanged();
+}
+
+PrefetchList FetchOperation::LogsToPrefetch() const {
+  PrefetchList logs;
+  if (session_ == nullptr || needs_read_) return logs;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
+      if (IsWorthPrefetching(state)) logs.Add(state.partition->log().working_set());
+    }
+  }
+  return logs;
 }
 
 void FetchOperation::ReadEach() {
@@ -231,17 +240,11 @@ void FetchOperation::ReadEach() {
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
   ColdReadLimit cold_limit(MaybePreload());
-  if (needs_read_) return;
-  PrefetchList logs;
-  for (const TopicState& topic : topics_) {
-    for (const PartitionState& state : topic.partitions) {
-      if (MayHaveNews(state)) logs.Add(state.partition->log().working_set());
-    }
-  }
+  PrefetchList logs = LogsToPrefetch();
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (needs_read_) return;
-      if (MayHaveNews(state)) logs.Advance();
+      if (IsWorthPrefetching(state)) logs.Advance();
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;

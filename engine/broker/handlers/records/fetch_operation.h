@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/prefetch_list.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
@@ -119,8 +120,9 @@ class FetchOperation final : public DelayedOperation {
   void FindPartition(const TopicState& topic, PartitionState& state) const;
   // Sets needs_read_ to whether the thread must not block, and leaves the read to a handler.
   void ReadAll();
-  // Whether the partition has changed since its last read, as far as a session tells.
-  static bool MayHaveNews(const PartitionState& state);
+  // Reading an idle partition touches little, and only a session tells which partitions are idle.
+  static bool IsWorthPrefetching(const PartitionState& state);
+  PrefetchList LogsToPrefetch() const;
   void ReadEach();
   Offset VisibleEndOf(const Partition& partition) const;
   // False where a throttle or a nearer replica may keep the records back.

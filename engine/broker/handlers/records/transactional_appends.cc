@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/limited_log.h"
+#include "engine/base/prefetch_list.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/partitions/replica_manager.h"
@@ -142,7 +143,10 @@ bool TransactionalAppends::TryEndStep() {
 void TransactionalAppends::AppendUndecided() {
   // After a wait, the scope of the request's start is over.
   const CodecScope codecs(services_.codec_memory, CodecScope::ExpansionOf(request_bytes_));
+  PrefetchList logs;
+  for (const Batch& batch : undecided_) logs.Add(batch.partition->log().working_set());
   for (const Batch& batch : undecided_) {
+    logs.Advance();
     batch.append->records = batch.records;
     batch.append->must_not_block = !MayBlock();
     hold_count_.fetch_add(1, std::memory_order_relaxed);

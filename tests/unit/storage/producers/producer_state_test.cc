@@ -58,6 +58,18 @@ TEST(ProducerStateTest, TheLastWriterIsUnknownAfterItsRemoval) {
   expect_unknown();
 }
 
+TEST(ProducerStateTest, TheLastWriterIsUnknownAfterItsEviction) {
+  ProducerState state(std::make_shared<ProducerBudget>(400));
+  // With falling offsets, each eviction takes the producer that has just written.
+  int64_t id = 5000;
+  do {
+    ASSERT_GT(--id, 0);
+    Store(state, AtOffset(id, IdempotentBatch(id, 0, 0)));
+  } while (state.producers().contains(id));
+  EXPECT_TRUE(Check(state, IdempotentBatch(id, 0, 0)).is_new_batch());
+  state.CheckInvariants(/*log_end_offset=*/5000);
+}
+
 TEST(ProducerStateTest, AProducerOfOldRecordsOutlastsTheRetryWindow) {
   ProducerState state;
   Store(state, IdempotentBatch(1, 0, 0, 1, 5));
