@@ -198,8 +198,8 @@ class Receiver final : private ReceiveMemory {
 void CheckLines(uint32_t max_line_bytes, absl::string_view input, uint32_t seed) {
   const LinesWithBodies decoder(max_line_bytes);
   const std::string expected = Expected(input, max_line_bytes);
-  CHECK(Receiver(decoder, seed).Receive(input) == expected) << "seed " << seed;
-  CHECK(ReceiveAsConnector(decoder, input, seed) == expected) << "seed " << seed;
+  CHECK_EQ(Receiver(decoder, seed).Receive(input), expected) << "seed " << seed;
+  CHECK_EQ(ReceiveAsConnector(decoder, input, seed), expected) << "seed " << seed;
 }
 
 }  // namespace
