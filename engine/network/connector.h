@@ -2,8 +2,8 @@
 // by the same decoder as a server's. One thread drives thousands of them.
 //
 // Bytes arrive by (multishot) receives into provided buffers, and ConnectorInput cuts the frames.
-// What is sent is queued and leaves gathered, one send under way per connection. A failed send is
-// reported after the bytes that the peer had sent, which often tell the reason.
+// ConnectorOutput queues and gathers the bytes to send, with one send under way per connection. A
+// failed send is reported after the bytes that the peer had sent, which often tell the reason.
 //
 // Threads: the one that called Attach(), except through ring().Wake().
 // Owns: its sockets and receive buffers.  Borrows: ring, clock, decoder, events.
