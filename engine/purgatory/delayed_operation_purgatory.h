@@ -76,7 +76,9 @@ class DelayedOperationPurgatory {
   using WatchLink = DelayedOperation::WatchLink;
   using WatchList = IntrusiveList<WatchLink, DelayedOperationPurgatory>;
 
-  static constexpr size_t kShardCount = 64;
+  // Few, because a thread that wakes with cold caches misses once in each shard that it visits.
+  // Operations with a deadline all share the timer's lock anyway.
+  static constexpr size_t kShardCount = 8;
   static constexpr size_t kMaxSpareLists = 64;
   static constexpr uint32_t kNoKeyKind = UINT32_MAX;
 
