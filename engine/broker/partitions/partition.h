@@ -77,7 +77,7 @@ class Partition final : public RefCounted, private LogListener {
   }
   // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
-  // Fired by each change that a consumer's Fetch reports.
+  // Fired by each change that checks watch_key().
   PartitionWatchList& watches() const { return *watches_; }
   // The same two for the fetches of followers; see OnNewsForFollowers.
   WatchKey follower_watch_key() const {

@@ -30,17 +30,23 @@ void PartitionWatch::Disarm() {
   IntrusiveListNode<PartitionWatchList>::Unlink();
 }
 
-bool PartitionWatcher::AddFired(PartitionWatch& watch) {
-  bool is_first = false;
+WatchKey PartitionWatcher::ReportTo(DelayedOperationPurgatory& purgatory) {
+  MutexLock lock(mutex_);
+  purgatory_ = &purgatory;
+  return watch_key();
+}
+
+void PartitionWatcher::AddFired(PartitionWatch& watch) {
+  DelayedOperationPurgatory* to_check = nullptr;
   RefPtr<ReceiveDelay> delay;
   {
     MutexLock lock(mutex_);
-    is_first = fired_.empty();
+    if (fired_.empty()) to_check = purgatory_;
     if (!watch.IntrusiveListNode<PartitionWatcher>::linked()) fired_.PushBack(&watch);
     delay = std::move(delay_);
   }
   if (delay) delay->End();
-  return is_first;
+  if (to_check != nullptr) to_check->CheckAndComplete(watch_key());
 }
 
 void PartitionWatcher::EndWhenFired(RefPtr<ReceiveDelay> delay) {
@@ -61,13 +67,15 @@ bool PartitionWatcher::TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit)
   return has_fired;
 }
 
-void PartitionWatchList::Fire(DelayedOperationPurgatory& purgatory) {
+void MovingWatch::MoveTo(PartitionWatchList& list) {
+  watcher_.TakeFired([](PartitionWatch& /*watch*/) {});
+  watch_.Arm(list);
+}
+
+void PartitionWatchList::Fire() {
   // The lock keeps each watch and its watcher alive.
   MutexLock lock(mutex_);
-  while (PartitionWatch* watch = armed_.PopFront()) {
-    PartitionWatcher& watcher = watch->watcher_;
-    if (watcher.AddFired(*watch)) purgatory.CheckAndComplete(watcher.watch_key());
-  }
+  while (PartitionWatch* watch = armed_.PopFront()) watch->watcher_.AddFired(*watch);
 }
 
 void PartitionWatchList::AddToWorkingSet(WorkingSet::Recorder& set) {

@@ -54,8 +54,9 @@ class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
 // Threads: any.
 class PartitionWatcher {
  public:
-  // The purgatory key that is checked when a watch fires and no fired watch waits to be taken.
-  WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
+  // Returns a key. From now on, a watch that fires while no fired watch waits to be taken checks
+  // that key in `purgatory`.
+  WatchKey ReportTo(DelayedOperationPurgatory& purgatory);
   // Returns whether any watch had fired. `visit` runs under the watcher's lock.
   bool TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit);
   // Ends `delay` as soon as a fired watch waits to be taken.
@@ -67,12 +68,28 @@ class PartitionWatcher {
 
   static constexpr uint32_t kWatchKind = 2;
 
-  // True for the first watch since TakeFired.
-  bool AddFired(PartitionWatch& watch);
+  WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
+  void AddFired(PartitionWatch& watch);
 
   Mutex mutex_;
+  DelayedOperationPurgatory* purgatory_ ABSL_GUARDED_BY(mutex_) = nullptr;
   IntrusiveList<PartitionWatch, PartitionWatcher> fired_ ABSL_GUARDED_BY(mutex_);
   RefPtr<ReceiveDelay> delay_ ABSL_GUARDED_BY(mutex_);
+};
+
+// The only watch of an operation that needs all of its partitions, and so can wait for one at a
+// time.
+//
+// Threads: those of the operation, one at a time.
+class MovingWatch {
+ public:
+  WatchKey ReportTo(DelayedOperationPurgatory& purgatory) { return watcher_.ReportTo(purgatory); }
+  // The next change of the list's partition checks the key. Move before reading the partition.
+  void MoveTo(PartitionWatchList& list);
+
+ private:
+  PartitionWatcher watcher_;
+  PartitionWatch watch_{watcher_};
 };
 
 // The armed watches of one partition. Watches hold this list instead of the partition, so that an
@@ -81,8 +98,8 @@ class PartitionWatcher {
 // Threads: any.
 class PartitionWatchList final : public RefCounted {
  public:
-  // Call after the change is visible. The readers' operations wait in `purgatory`.
-  void Fire(DelayedOperationPurgatory& purgatory);
+  // Call after the change is visible.
+  void Fire();
   // Adds the list and, unless another thread holds the lock, its first armed watch.
   void AddToWorkingSet(WorkingSet::Recorder& set);
 

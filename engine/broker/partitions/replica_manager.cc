@@ -461,7 +461,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
 void ReplicaManager::Waker::OnPartitionChanged(const Partition& partition) {
   manager_.produce_purgatory_.CheckAndComplete(partition.watch_key());
   manager_.fetch_purgatory_.CheckAndComplete(partition.watch_key());
-  partition.watches().Fire(manager_.fetch_purgatory_);
+  partition.watches().Fire();
   // Otherwise a follower learns the high watermark with its next answer, as in Kafka.
   if (manager_.config_.cluster.replication.fetch_from_rack && partition.has_followers()) {
     OnNewsForFollowers(partition);
@@ -470,7 +470,7 @@ void ReplicaManager::Waker::OnPartitionChanged(const Partition& partition) {
 
 void ReplicaManager::Waker::OnNewsForFollowers(const Partition& partition) {
   manager_.fetch_purgatory_.CheckAndComplete(partition.follower_watch_key());
-  partition.follower_watches().Fire(manager_.fetch_purgatory_);
+  partition.follower_watches().Fire();
 }
 
 void ReplicaManager::Waker::OnIsrChangeWanted(Partition& partition) {

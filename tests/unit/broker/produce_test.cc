@@ -1,4 +1,6 @@
 // Produce: acks, errors, durability.
+#include <algorithm>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -55,6 +57,87 @@ TEST_F(ProduceTest, AcksAllIsAnsweredAfterTheSync) {
   const auto response = exchange->As<proto::ProduceResponse>(9);
   EXPECT_EQ(response.responses[0].partition_responses[0].error_code, ErrorCode::kNone);
   EXPECT_EQ(HighWatermark(), 1);
+}
+
+// acks=all for several partitions of two topics. Each partition has its own sync.
+class WideProduceTest : public BrokerTest {
+ protected:
+  static constexpr int32_t kPartitionCount = 3;  // of each topic
+
+  void SetUp() override {
+    BrokerTest::SetUp();
+    for (const char* const name : {"t", "u"}) {
+      ASSERT_EQ(CreateTopic(name, kPartitionCount), ErrorCode::kNone);
+      auto& topic = request_.topic_data.emplace_back();
+      topic.name = name;
+      for (int32_t index = 0; index < kPartitionCount; ++index) {
+        topic.partition_data.push_back({.index = index, .records = {batch_}});
+      }
+    }
+  }
+  // Sends the request, and returns the syncs in the order of the partitions.
+  std::vector<FileOperation*> SendAndHoldSyncs() {
+    file_io.set_immediate(false);
+    exchange_ = Send(request_, 9);
+    std::vector<FileOperation*> syncs;
+    while (!file_io.idle()) syncs.insert(syncs.begin(), file_io.TakeLast());
+    file_io.set_immediate(true);
+    EXPECT_EQ(std::ssize(syncs), 2 * kPartitionCount);
+    return syncs;
+  }
+  void Finish(FileOperation* sync) {
+    file_io.Submit(sync);
+    Pump();
+  }
+  std::vector<ErrorCode> Errors() {
+    std::vector<ErrorCode> errors;
+    for (const auto& topic : exchange_->As<proto::ProduceResponse>(9).responses) {
+      for (const auto& partition : topic.partition_responses)
+        errors.push_back(partition.error_code);
+    }
+    return errors;
+  }
+
+  const std::string batch_ = MakeBatch("x");
+  proto::ProduceRequest request_{.acks = -1, .timeout_ms = 1000};
+  std::shared_ptr<Exchange> exchange_;
+};
+
+TEST_F(WideProduceTest, TheRequestHasOneKeyAndIsAnsweredAtTheLastSyncInEveryOrder) {
+  std::vector<size_t> order = {0, 1, 2, 3, 4, 5};
+  do {
+    const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
+    for (const size_t next : order) {
+      ASSERT_FALSE(exchange_->answered());
+      ASSERT_EQ(broker->replicas().produce_purgatory().watched_count(), 1);
+      Finish(syncs.at(next));
+    }
+    ASSERT_EQ(Errors(), std::vector(order.size(), ErrorCode::kNone));
+  } while (std::ranges::next_permutation(order).found);
+}
+
+TEST_F(WideProduceTest, AtTheDeadlineOnlyTheUncommittedPartitionsTimeOut) {
+  const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
+  for (const size_t next : {0, 2, 3, 5}) Finish(syncs.at(next));
+  AdvanceMs(1001);
+  constexpr ErrorCode kNone = ErrorCode::kNone;
+  constexpr ErrorCode kLate = ErrorCode::kRequestTimedOut;
+  EXPECT_EQ(Errors(), (std::vector{kNone, kLate, kNone, kNone, kLate, kNone}));
+  for (const size_t next : {1, 4}) Finish(syncs.at(next));
+}
+
+TEST_F(WideProduceTest, TheEndOfTheWatchedPartitionMovesTheWatch) {
+  const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
+  broker->replicas().Apply({broker->metadata().Current()->FindTopic("u")}, {});
+  Pump();
+  for (const size_t next : {0, 1, 2}) {
+    EXPECT_FALSE(exchange_->answered());
+    Finish(syncs.at(next));
+  }
+  constexpr ErrorCode kNone = ErrorCode::kNone;
+  constexpr ErrorCode kGone = ErrorCode::kUnknownTopicOrPartition;
+  EXPECT_EQ(Errors(), (std::vector{kNone, kNone, kNone, kGone, kGone, kGone}));
+  for (const size_t next : {3, 4, 5}) Finish(syncs.at(next));
 }
 
 TEST_F(ProduceTest, AcksAllOfTheOtherFlushModesWaitsForNoSync) {

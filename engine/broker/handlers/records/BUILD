@@ -143,6 +143,7 @@ gyre_cc_library(
         "//engine/broker/metadata:topic_name",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:partition_watch",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//engine/concurrent:notify_batch",

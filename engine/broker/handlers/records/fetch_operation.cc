@@ -161,7 +161,8 @@ bool FetchOperation::TryWait() {
 }
 
 std::vector<WatchKey> FetchOperation::WatchKeys() const {
-  if (session_ != nullptr) return {session_->watcher().watch_key()};
+  if (session_ != nullptr)
+    return {session_->watcher().ReportTo(services_.replicas.fetch_purgatory())};
   std::vector<WatchKey> keys;
   keys.reserve(found_count_);
   for (const TopicState& topic : topics_) {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <utility>
 
-#include "engine/base/prefetch_list.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
@@ -249,20 +249,37 @@ void ProduceOperation::CountAppend(const PartitionState& state) const {
 }
 
 void ProduceOperation::AwaitCommit() {
-  std::vector<WatchKey> keys;
+  size_t waiting_count = 0;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       state.waiting = state.error == ErrorCode::kNone;
+      waiting_count += state.waiting;
+    }
+  }
+  if (waiting_count == 0) return Answer();
+  DelayedOperationPurgatory& purgatory = services_.replicas.produce_purgatory();
+  const RefPtr<DelayedOperation> self(this);
+  // In a cluster a late check may miss a commit, because the leader has changed meanwhile.
+  if (waiting_count > 1 && services_.replicas.is_standalone()) {
+    purgatory.TryCompleteElseWatch(self, {watch_.emplace().ReportTo(purgatory)});
+    return;
+  }
+  // The followers' fetches may need the memory of running requests, so a large request changes to
+  // the memory of waiting ones, if that has room.
+  if (waiting_count > kMaxSmallPartitionCount) {
+    context_.TryWait(topics_.size() + waiting_count, /*wait_ms=*/0);
+  }
+  purgatory.TryCompleteElseWatch(self, KeysOfWaitingPartitions());
+}
+
+std::vector<WatchKey> ProduceOperation::KeysOfWaitingPartitions() const {
+  std::vector<WatchKey> keys;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
       if (state.waiting) keys.push_back(state.partition->watch_key());
     }
   }
-  if (keys.empty()) return Answer();
-  // The followers' fetches may need the memory of running requests, so a large request changes to
-  // the memory of waiting ones, if that has room.
-  if (keys.size() > kMaxSmallPartitionCount && !services_.replicas.is_standalone()) {
-    context_.TryWait(topics_.size() + keys.size(), /*wait_ms=*/0);
-  }
-  services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
+  return keys;
 }
 
 bool ProduceOperation::TryDecide(PartitionState& state) {
@@ -277,12 +294,16 @@ bool ProduceOperation::TryDecide(PartitionState& state) {
 
 bool ProduceOperation::TryComplete() {
   bool are_all_decided = true;
-  for (TopicState& topic : topics_) {
-    for (PartitionState& state : topic.partitions) {
-      are_all_decided &= TryDecide(state);
-      // Under a backlog each write commits a few of hundreds of partitions. Only in a cluster can
-      // a later check miss a commit, because the leader has changed meanwhile.
-      if (!are_all_decided && services_.replicas.is_standalone()) return false;
+  // The write-ahead log commits in the order of the appends, so the watch seldom moves twice.
+  for (TopicState& topic : std::views::reverse(topics_)) {
+    for (PartitionState& state : std::views::reverse(topic.partitions)) {
+      if (TryDecide(state)) continue;
+      if (watch_.has_value()) {
+        watch_->MoveTo(state.partition->watches());
+        if (!TryDecide(state)) return false;
+      } else {
+        are_all_decided = false;
+      }
     }
   }
   return are_all_decided && ForceComplete();

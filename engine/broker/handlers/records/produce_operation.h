@@ -15,6 +15,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,7 @@
 #include "engine/broker/handlers/records/transactional_appends.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/partitions/partition.h"
+#include "engine/broker/partitions/partition_watch.h"
 #include "engine/purgatory/delayed_operation.h"
 #include "engine/storage/log/append_request.h"
 #include "proto/produce.h"
@@ -85,6 +87,7 @@ class ProduceOperation final : public DelayedOperation {
   bool MayCompleteInline() const;
   void CountAppend(const PartitionState& state) const;
   void AwaitCommit();
+  std::vector<WatchKey> KeysOfWaitingPartitions() const;
   // True when the partition's outcome is known.
   static bool TryDecide(PartitionState& state);
   void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
@@ -100,6 +103,8 @@ class ProduceOperation final : public DelayedOperation {
   RequestContext context_;
   const int16_t acks_;
   std::vector<TopicState> topics_;
+  // On the last undecided partition. Without this watch, the request has a key for each partition.
+  std::optional<MovingWatch> watch_;
   proto::ProduceResponse response_;  // Answer fills it.
   // Unfinished appends, plus one for the starter. The thread that reaches zero continues the
   // request; acq_rel lets that thread see every append's outcome.

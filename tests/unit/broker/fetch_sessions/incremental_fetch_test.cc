@@ -455,7 +455,7 @@ TEST_F(DelayedFetchTest, AWatchThatHasFiredSinceTheReadLetsNoDelayBegin) {
   PartitionWatcher watcher;
   PartitionWatch watch(watcher);
   watch.Arm(*list);
-  list->Fire(broker->replicas().fetch_purgatory());
+  list->Fire();
   const auto delay = MakeRef<ReceiveDelay>();
   watcher.EndWhenFired(delay);
   EXPECT_FALSE(TryBegin(*delay));

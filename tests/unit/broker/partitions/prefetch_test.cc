@@ -64,7 +64,7 @@ TEST_F(PrefetchTest, TheSetFollowsARoll) {
 
 TEST_F(PrefetchTest, ARecordingDoesNotWaitForWatchesThatFire) {
   PartitionWatchList& list = partition()->watches();
-  const auto fire = [&] { list.Fire(broker->replicas().fetch_purgatory()); };
+  const auto fire = [&] { list.Fire(); };
   PartitionWatcher watcher;
   PartitionWatch fired(watcher);
   fired.Arm(list);

@@ -111,6 +111,20 @@ TEST_F(RolesTest, ADeposedLeaderAcknowledgesNothingAlthoughItLeadsAgain) {
   EXPECT_EQ(ProduceError(*produce), kNotLeader);
 }
 
+TEST_F(RolesTest, ACommitIsToldAlthoughTheLeaderChangesWhileAnotherPartitionWaits) {
+  proto::ProduceRequest request = MakeProduce("t", batch_);
+  request.topic_data[0].partition_data.push_back({.index = 1, .records = {batch_}});
+  file_io.set_immediate(false);
+  const auto exchange = Send(request, 9);
+  ASSERT_TRUE(file_io.RunOne());
+  Pump();
+  ASSERT_EQ(partition()->high_watermark(), Offset(1));
+  Reassign(2, {1, 2}, {1, 2});
+  ASSERT_FALSE(exchange->answered());
+  file_io.RunAll();
+  EXPECT_EQ(ProduceError(*exchange), ErrorCode::kNone);
+}
+
 TEST_F(RolesTest, AQueuedAppendIsRefusedAfterTheChangeOfRole) {
   // A processor leaves the write of so large a batch to a handler.
   Append append(MakeBatch("x", 1, AppendRequest::kMaxUnblockedBytes));
