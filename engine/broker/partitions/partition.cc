@@ -44,11 +44,11 @@ bool StoreIfChanged(std::atomic<T>& copy, T value) {
 }  // namespace
 
 Partition::Partition(const Uuid& topic_id, LogRef log, int32_t node_id)
-    : topic_id_(topic_id),
-      log_(std::move(log)),
+    : log_(std::move(log)),
+      topic_id_(topic_id),
       node_id_(node_id),
-      state_(StateAtOpening(node_id, *log_)),
-      high_watermark_(state_.high_watermark()) {
+      state_(StateAtOpening(node_id, *log_)) {
+  high_watermark_.store(state_.high_watermark(), std::memory_order_relaxed);
   log_->AddListener(this);
 }
 

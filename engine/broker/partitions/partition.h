@@ -69,11 +69,10 @@ class Partition final : public RefCounted, private LogListener {
   const TopicPartition& topic_partition() const { return log_->topic_partition(); }
   const Uuid& topic_id() const { return topic_id_; }
   PartitionLog& log() const { return *log_; }
-  // Prefetches the memory of a new reference, of log() and of CheckLeader.
+  // Prefetches the members that most requests read, and the count of references before them.
   void PrefetchForLookup() const {
     __builtin_prefetch(this);
-    __builtin_prefetch(&log_);
-    __builtin_prefetch(&why_deleted_);
+    __builtin_prefetch(&topic_id_);
   }
   // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
@@ -200,18 +199,8 @@ class Partition final : public RefCounted, private LogListener {
   void TellFollowers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TellIsrChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  const Uuid topic_id_;
+  // The members up to watches_ fill two cache lines (PrefetchForLookup).
   const LogRef log_;
-  const int32_t node_id_;
-  const RefPtr<PartitionWatchList> watches_ = MakeRef<PartitionWatchList>();
-  const RefPtr<PartitionWatchList> follower_watches_ = MakeRef<PartitionWatchList>();
-
-  // Held over a change of the role, and over a follower's change of the log.
-  Mutex role_mutex_;
-  mutable Mutex mutex_;
-  ReplicaState state_ ABSL_GUARDED_BY(mutex_);
-  absl::InlinedVector<PartitionListener*, 2> listeners_ ABSL_GUARDED_BY(mutex_);
-
   // Copies of state_, stored with release under mutex_. leader_ is stored before high_watermark_,
   // so a thread that loads them the other way round never takes a later leader's commit for ours.
   std::atomic<Leader> leader_{Leader()};
@@ -223,6 +212,16 @@ class Partition final : public RefCounted, private LogListener {
   // kNone until MarkDeleted; then the answer to every request.
   std::atomic<ErrorCode> why_deleted_{ErrorCode::kNone};
   std::atomic<bool> is_only_compacted_{false};
+  const Uuid topic_id_;
+  const int32_t node_id_;
+  const RefPtr<PartitionWatchList> watches_ = MakeRef<PartitionWatchList>();
+  const RefPtr<PartitionWatchList> follower_watches_ = MakeRef<PartitionWatchList>();
+
+  // Held over a change of the role, and over a follower's change of the log.
+  Mutex role_mutex_;
+  mutable Mutex mutex_;
+  ReplicaState state_ ABSL_GUARDED_BY(mutex_);
+  absl::InlinedVector<PartitionListener*, 2> listeners_ ABSL_GUARDED_BY(mutex_);
   PartitionCounts counts_;
 };
 

@@ -45,16 +45,6 @@ bool HasReplica(const MetadataImage& image, const TopicPartition& topic_partitio
          absl::c_linear_search(topic->partitions[index].replicas, node_id);
 }
 
-void PrefetchSome(absl::Span<const PartitionRef> partitions, size_t count,
-                  ReplicaManager::IndexAt index_at) {
-  // The caller holds a lock that all partitions of the topic share.
-  constexpr size_t kMaxCount = 256;
-  for (size_t i = 0; i < std::min(count, kMaxCount); ++i) {
-    const auto index = static_cast<size_t>(index_at(i));
-    if (index < partitions.size() && partitions[index]) partitions[index]->PrefetchForLookup();
-  }
-}
-
 }  // namespace
 
 absl::Status ReplicaManager::UnmadePartitions::Describe() const {
@@ -84,39 +74,47 @@ ReplicaManager::Shard& ReplicaManager::ShardOf(absl::string_view topic) const {
 }
 
 PartitionRef ReplicaManager::Find(absl::string_view topic, int32_t partition) const {
-  // A request may name millions of partitions under a name of 32 KB, which is slow to hash.
-  if (partition < 0 || topic.size() > kMaxTopicNameLength) return PartitionRef();
-  const Shard& shard = ShardOf(topic);
-  MutexLock lock(shard.mutex);
-  const auto it = shard.topics.find(topic);
-  if (it == shard.topics.end() || static_cast<size_t>(partition) >= it->second.size()) {
-    return PartitionRef();
-  }
-  return it->second[static_cast<size_t>(partition)];
+  PartitionRef found;
+  LookUp(topic, {{partition, &found}});
+  return found;
 }
 
 PartitionRef ReplicaManager::Find(const Uuid& topic_id, int32_t partition) const {
-  const Shard& shard = ShardOf(topic_id);
-  MutexLock lock(shard.mutex);
-  const auto it = shard.topics_by_id.find(topic_id);
-  const auto index = static_cast<size_t>(partition);
-  return it == shard.topics_by_id.end() || index >= it->second.size() ? nullptr : it->second[index];
+  PartitionRef found;
+  LookUp(topic_id, {{partition, &found}});
+  return found;
 }
 
-void ReplicaManager::Prefetch(absl::string_view topic, size_t count, IndexAt index_at) const {
-  if (count < 2 || topic.size() > kMaxTopicNameLength) return;
+void ReplicaManager::LookUp(absl::string_view topic, absl::Span<const Lookup> lookups) const {
+  // A request may name millions of partitions under a name of 32 KB, which is slow to hash.
+  if (topic.size() > kMaxTopicNameLength) return;
   const Shard& shard = ShardOf(topic);
   MutexLock lock(shard.mutex);
   const auto it = shard.topics.find(topic);
-  if (it != shard.topics.end()) PrefetchSome(it->second, count, index_at);
+  if (it != shard.topics.end()) Pick(it->second, lookups);
 }
 
-void ReplicaManager::Prefetch(const Uuid& topic_id, size_t count, IndexAt index_at) const {
-  if (count < 2) return;
+void ReplicaManager::LookUp(const Uuid& topic_id, absl::Span<const Lookup> lookups) const {
   const Shard& shard = ShardOf(topic_id);
   MutexLock lock(shard.mutex);
   const auto it = shard.topics_by_id.find(topic_id);
-  if (it != shard.topics_by_id.end()) PrefetchSome(it->second, count, index_at);
+  if (it != shard.topics_by_id.end()) Pick(it->second, lookups);
+}
+
+void ReplicaManager::Pick(const Partitions& partitions, absl::Span<const Lookup> lookups) {
+  const auto at = [&](int32_t index) {
+    const auto place = static_cast<size_t>(index);
+    return place < partitions.size() ? partitions[place].get() : nullptr;
+  };
+  for (const Lookup& lookup : lookups) {
+    if (const Partition* const partition = at(lookup.index)) partition->PrefetchForLookup();
+  }
+  for (const Lookup& lookup : lookups) {
+    Partition* const partition = at(lookup.index);
+    if (partition == nullptr) continue;
+    partition->log().PrefetchOffline();
+    *lookup.result = PartitionRef(partition);
+  }
 }
 
 bool ReplicaManager::IsOffline(absl::string_view topic, int32_t partition) const {

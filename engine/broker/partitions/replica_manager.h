@@ -8,6 +8,7 @@
 #ifndef GYRE_ENGINE_BROKER_PARTITIONS_REPLICA_MANAGER_H_
 #define GYRE_ENGINE_BROKER_PARTITIONS_REPLICA_MANAGER_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +22,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
@@ -69,10 +69,19 @@ class ReplicaManager {
   // Null when this broker has no such partition.
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
   PartitionRef Find(const Uuid& topic_id, int32_t partition) const;
-  // Overlaps the cache misses of the calls of Find that follow for `count` partitions of a topic.
-  using IndexAt = absl::FunctionRef<int32_t(size_t)>;
-  void Prefetch(absl::string_view topic, size_t count, IndexAt index_at) const;
-  void Prefetch(const Uuid& topic_id, size_t count, IndexAt index_at) const;
+  // Sets `partition` of each item to Find(topic, item.index). One lock serves many items, and their
+  // cache misses overlap.
+  template <typename Topic, typename Item>
+  void FindEach(const Topic& topic, std::vector<Item>& items) const {
+    for (size_t first = 0; first < items.size(); first += kMaxLookupCount) {
+      Lookup lookups[kMaxLookupCount];
+      const size_t count = std::min(items.size() - first, kMaxLookupCount);
+      for (size_t i = 0; i < count; ++i) {
+        lookups[i] = {items[first + i].index, &items[first + i].partition};
+      }
+      LookUp(topic, {lookups, count});
+    }
+  }
   // In no particular order.
   std::vector<PartitionRef> All() const;
   // By topic and index, for work whose order has effects. The order of All differs from process to
@@ -133,6 +142,8 @@ class ReplicaManager {
 
  private:
   static constexpr size_t kShardCount = 64;
+  // Under one lock, which all partitions of the topic share.
+  static constexpr size_t kMaxLookupCount = 64;
   // Index = partition number; null where this broker has none.
   using Partitions = std::vector<PartitionRef>;
   struct Shard {
@@ -140,6 +151,11 @@ class ReplicaManager {
     absl::flat_hash_map<std::string, Partitions> topics ABSL_GUARDED_BY(mutex);
     // Every topic again, in the shard of its id.
     absl::flat_hash_map<Uuid, Partitions> topics_by_id ABSL_GUARDED_BY(mutex);
+  };
+
+  struct Lookup {
+    int32_t index;
+    PartitionRef* result;  // Precondition: null, since no partition may end under a shard's lock.
   };
 
   // The partitions of one topic that could not be made.
@@ -164,6 +180,9 @@ class ReplicaManager {
 
   Shard& ShardOf(absl::string_view topic) const;
   Shard& ShardOf(const Uuid& topic_id) const { return shards_[topic_id.lo % kShardCount]; }
+  void LookUp(absl::string_view topic, absl::Span<const Lookup> lookups) const;
+  void LookUp(const Uuid& topic_id, absl::Span<const Lookup> lookups) const;
+  static void Pick(const Partitions& partitions, absl::Span<const Lookup> lookups);
   // `partition` may be null.
   void Put(const TopicImage& topic, int32_t index, const PartitionRef& partition);
   void Remove(const TopicImage& topic, Removal removal);

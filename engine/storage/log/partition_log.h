@@ -254,6 +254,7 @@ class PartitionLog : public Flushable,
   int segment_count() const { return segments_.count(); }
 
   bool is_offline() const final { return offline_.load(std::memory_order_acquire); }
+  void PrefetchOffline() const { __builtin_prefetch(&offline_); }
   // Refuses appends and reads until the log is opened again. The first reason is kept.
   void GoOffline(const absl::Status& reason) final ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status offline_reason() const ABSL_LOCKS_EXCLUDED(mutex_);

@@ -140,6 +140,29 @@ TEST_F(WideProduceTest, TheEndOfTheWatchedPartitionMovesTheWatch) {
   for (const size_t next : {3, 4, 5}) Finish(syncs.at(next));
 }
 
+TEST_F(ProduceTest, EachOfManyPartitionsGetsItsOwnBatchByNameAndById) {
+  constexpr int32_t kCount = 130;  // more than two lookups take
+  ASSERT_EQ(CreateTopic("wide", kCount), ErrorCode::kNone);
+  std::vector<std::string> batches;
+  for (int32_t index = 0; index <= kCount; ++index) batches.push_back(MakeBatch("x", index + 1));
+  proto::ProduceRequest request{.acks = -1, .timeout_ms = 1000};
+  auto& topic = request.topic_data.emplace_back();
+  topic.name = "wide";
+  topic.topic_id = broker->metadata().Current()->FindTopic("wide")->id;
+  for (int32_t index = kCount; index >= 0; --index) {
+    topic.partition_data.push_back({.index = index, .records = {batches.at(index)}});
+  }
+  for (const int16_t version : {int16_t{9}, int16_t{13}}) {
+    const proto::ProduceResponse response = Call(request, version);
+    for (const auto& answer : response.responses.at(0).partition_responses) {
+      EXPECT_EQ(answer.error_code == ErrorCode::kNone, answer.index < kCount) << answer.index;
+    }
+  }
+  for (int32_t index = 0; index < kCount; ++index) {
+    EXPECT_EQ(broker->replicas().Find("wide", index)->log().log_end_offset(), 2 * (index + 1));
+  }
+}
+
 TEST_F(ProduceTest, AcksAllOfTheOtherFlushModesWaitsForNoSync) {
   for (FlushMode mode : {FlushMode::kNone, FlushMode::kInterval}) {
     TestBroker node;

@@ -75,9 +75,6 @@ void FetchOperation::AddPartitions(const std::vector<proto::FetchRequest::Topic>
     topic.name = std::string(from.topic);
     topic.id = from.topic_id;
     topic.partitions.resize(from.partitions.size());
-    services_.replicas.Prefetch(topic.name, from.partitions.size(),
-                                [&](size_t p) { return from.partitions[p].partition; });
-    const bool is_allowed = MayRead(topic);
     for (size_t p = 0; p < topic.partitions.size(); ++p, ++partition_count_) {
       PartitionState& state = topic.partitions[p];
       state.index = from.partitions[p].partition;
@@ -91,13 +88,8 @@ void FetchOperation::AddPartitions(const std::vector<proto::FetchRequest::Topic>
         state.watch = &session_->watch(partition_count_);
         state.known = session_->sent(partition_count_);
       }
-      if (is_allowed) {
-        FindPartition(topic, state);
-      } else {
-        state.why_missing = ErrorCode::kTopicAuthorizationFailed;
-      }
-      if (state.partition) ++found_count_;
     }
+    FindPartitions(topic);
   }
 }
 
@@ -110,19 +102,28 @@ bool FetchOperation::MayRead(const TopicState& topic) const {
   return rights.Allows(AclOperation::kRead, TopicResource(topic.name));
 }
 
-void FetchOperation::FindPartition(const TopicState& topic, PartitionState& state) const {
+void FetchOperation::FindPartitions(TopicState& topic) {
   const bool by_id = context_.version() >= kFirstVersionWithTopicIds;
-  if (by_id && topic.name.empty()) {
-    state.why_missing = ErrorCode::kUnknownTopicId;
-    return;
+  ErrorCode refusal = ErrorCode::kNone;
+  if (!MayRead(topic)) {
+    refusal = ErrorCode::kTopicAuthorizationFailed;
+  } else if (by_id && topic.name.empty()) {
+    refusal = ErrorCode::kUnknownTopicId;
+  } else {
+    services_.replicas.FindEach(topic.name, topic.partitions);
   }
-  state.partition = services_.replicas.Find(topic.name, state.index);
-  if (!state.partition) {
-    state.why_missing = services_.replicas.WhyMissing(topic.name, state.index);
-  } else if (by_id && state.partition->topic_id() != topic.id) {
-    // The topic was deleted and created again after its id was resolved.
-    state.partition = nullptr;
-    state.why_missing = ErrorCode::kInconsistentTopicId;
+  for (PartitionState& state : topic.partitions) {
+    if (refusal != ErrorCode::kNone) {
+      state.why_missing = refusal;
+    } else if (!state.partition) {
+      state.why_missing = services_.replicas.WhyMissing(topic.name, state.index);
+    } else if (by_id && state.partition->topic_id() != topic.id) {
+      // The topic was deleted and created again after its id was resolved.
+      state.partition = nullptr;
+      state.why_missing = ErrorCode::kInconsistentTopicId;
+    } else {
+      ++found_count_;
+    }
   }
 }
 

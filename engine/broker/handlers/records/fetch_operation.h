@@ -116,8 +116,8 @@ class FetchOperation final : public DelayedOperation {
   void AddPartitions(const std::vector<proto::FetchRequest::Topic>& topics, bool were_resting);
   // Asked at every request for every topic that is read, so a lost right ends the reading.
   bool MayRead(const TopicState& topic) const;
-  // Sets `state.partition`, or else `state.why_missing`.
-  void FindPartition(const TopicState& topic, PartitionState& state) const;
+  // Sets each state's `partition`, or else its `why_missing`.
+  void FindPartitions(TopicState& topic);
   // Sets needs_read_ to whether the thread must not block, and leaves the read to a handler.
   void ReadAll();
   // Reading an idle partition touches little, and only a session tells which partitions are idle.

@@ -91,16 +91,13 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
     topic.partitions[p].index = from.partition_data[p].index;
   }
   const bool by_id = context_.version() >= kFirstVersionWithTopicIds;
-  const auto index_at = [&](size_t p) { return topic.partitions[p].index; };
-  if (by_id) {
-    services_.replicas.Prefetch(topic.id, topic.partitions.size(), index_at);
-  } else {
-    services_.replicas.Prefetch(from.name, topic.partitions.size(), index_at);
-  }
   MetadataImage::TopicPtr owner_of_name;
   const absl::string_view name = by_id ? FindById(topic, owner_of_name) : from.name;
   const ErrorCode topic_error =
       CheckTopic(Rights(services_, context_), name, !by_id || !name.empty(), request_error);
+  if (!by_id && topic_error == ErrorCode::kNone) {
+    services_.replicas.FindEach(name, topic.partitions);
+  }
   const bool may_write = MayProduceTo(name, context_.client_id());
   for (size_t p = 0; p < topic.partitions.size(); ++p) {
     PartitionState& state = topic.partitions[p];
@@ -109,7 +106,6 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
       state.partition = nullptr;  // A stranger's requests do not count among the topic's.
       continue;
     }
-    if (!by_id) state.partition = services_.replicas.Find(name, state.index);
     state.error = state.partition ? state.partition->CheckLeader()
                                   : services_.replicas.WhyMissing(name, state.index);
     if (state.error == ErrorCode::kNone && !may_write) state.error = ErrorCode::kInvalidTopic;
@@ -120,16 +116,13 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
 
 absl::string_view ProduceOperation::FindById(TopicState& topic,
                                              MetadataImage::TopicPtr& image) const {
-  absl::string_view name;
-  for (PartitionState& state : topic.partitions) {
-    state.partition = services_.replicas.Find(topic.id, state.index);
-    if (state.partition && name.empty()) name = state.partition->topic_partition().topic;
+  services_.replicas.FindEach(topic.id, topic.partitions);
+  for (const PartitionState& state : topic.partitions) {
+    if (state.partition) return state.partition->topic_partition().topic;
   }
-  if (!name.empty()) return name;
   // All threads share the image's lock and count, so only a request that fails comes here.
   image = services_.metadata.Current()->FindTopic(topic.id);
-  if (image != nullptr) name = image->name;
-  return name;
+  return image != nullptr ? image->name : absl::string_view();
 }
 
 void ProduceOperation::PrepareAppend(absl::string_view records, PartitionState& state) {
@@ -147,18 +140,23 @@ void ProduceOperation::PrepareAppend(absl::string_view records, PartitionState& 
   append.context = this;
 }
 
-void ProduceOperation::Start(const ExpandedBatches& expanded) {
-  // FinishAppend releases this reference after the last append, on any thread.
-  AddReference();
-  // A follower that woke for the first batch would fetch the others only after its sync.
-  std::optional<NotifyBatch> batch;
-  if (!services_.replicas.is_standalone()) batch.emplace();
+PrefetchList ProduceOperation::LogsToPrefetch() const {
   PrefetchList logs;
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
       if (state.error == ErrorCode::kNone) logs.Add(state.partition->log().working_set());
     }
   }
+  return logs;
+}
+
+void ProduceOperation::Start(const ExpandedBatches& expanded) {
+  // FinishAppend releases this reference after the last append, on any thread.
+  AddReference();
+  // A follower that woke for the first batch would fetch the others only after its sync.
+  std::optional<NotifyBatch> batch;
+  if (!services_.replicas.is_standalone()) batch.emplace();
+  PrefetchList logs = LogsToPrefetch();
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;

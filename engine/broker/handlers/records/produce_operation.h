@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/base/prefetch_list.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
@@ -80,6 +81,7 @@ class ProduceOperation final : public DelayedOperation {
   absl::string_view FindById(TopicState& topic, MetadataImage::TopicPtr& image) const;
   void PrepareLogs() const;
   void PrepareAppend(absl::string_view records, PartitionState& state);
+  PrefetchList LogsToPrefetch() const;
   static void OnAppended(AppendRequest* append);
   void FinishAppend();
   void AfterAppends();
