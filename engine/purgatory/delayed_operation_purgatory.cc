@@ -1,6 +1,8 @@
 #include "engine/purgatory/delayed_operation_purgatory.h"
 
 #include <algorithm>
+#include <bit>
+#include <thread>
 #include <utility>
 
 #include "absl/hash/hash.h"
@@ -8,16 +10,29 @@
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
+
+// More shards make threads collide less often, but a thread that wakes with cold caches misses once
+// in each shard that it visits.
+size_t ShardCount() {
+  return std::bit_ceil(std::clamp<size_t>(size_t{4} * std::thread::hardware_concurrency(), 8, 64));
+}
+
+}  // namespace
 
 DelayedOperationPurgatory::DelayedOperationPurgatory(const Clock& clock, Timer& timer,
                                                      ContinuationLane& lane)
-    : clock_(clock), timer_(timer), lane_(lane), shards_(std::make_unique<Shard[]>(kShardCount)) {}
+    : clock_(clock),
+      timer_(timer),
+      lane_(lane),
+      shard_count_(ShardCount()),
+      shards_(std::make_unique<Shard[]>(shard_count_)) {}
 
 DelayedOperationPurgatory::~DelayedOperationPurgatory() { Shutdown(); }
 
 DelayedOperationPurgatory::Shard& DelayedOperationPurgatory::ShardOf(const WatchKey& key) const {
   // The high bits: the low ones place the key in the shard's own table.
-  return shards_[(absl::Hash<WatchKey>()(key) >> 48) % kShardCount];
+  return shards_[(absl::Hash<WatchKey>()(key) >> 48) & (shard_count_ - 1)];
 }
 
 bool DelayedOperationPurgatory::Shard::Link(WatchLink* link) {
@@ -167,7 +182,7 @@ void DelayedOperationPurgatory::Drop(DelayedOperation* operation) {
 
 std::vector<RefPtr<DelayedOperation>> DelayedOperationPurgatory::Waiting() {
   std::vector<RefPtr<DelayedOperation>> waiting;
-  for (size_t i = 0; i < kShardCount; ++i) {
+  for (size_t i = 0; i < shard_count_; ++i) {
     Shard& shard = shards_[i];
     MutexLock lock(shard.mutex);
     for (const auto& [key, list] : shard.lists) {
@@ -189,7 +204,7 @@ void DelayedOperationPurgatory::CompleteEveryOperation() {
 }
 
 void DelayedOperationPurgatory::Shutdown() {
-  for (size_t i = 0; i < kShardCount; ++i) {
+  for (size_t i = 0; i < shard_count_; ++i) {
     MutexLock lock(shards_[i].mutex);
     shards_[i].closed = true;
   }
@@ -198,7 +213,7 @@ void DelayedOperationPurgatory::Shutdown() {
 
 int64_t DelayedOperationPurgatory::watched_count() const {
   int64_t count = 0;
-  for (size_t i = 0; i < kShardCount; ++i) {
+  for (size_t i = 0; i < shard_count_; ++i) {
     MutexLock lock(shards_[i].mutex);
     count += shards_[i].link_count;
   }
@@ -207,7 +222,7 @@ int64_t DelayedOperationPurgatory::watched_count() const {
 
 int64_t DelayedOperationPurgatory::key_count() const {
   int64_t count = 0;
-  for (size_t i = 0; i < kShardCount; ++i) {
+  for (size_t i = 0; i < shard_count_; ++i) {
     MutexLock lock(shards_[i].mutex);
     count += static_cast<int64_t>(shards_[i].lists.size());
   }
@@ -219,7 +234,7 @@ void DelayedOperationPurgatory::CheckInvariants() const {
   // operation waits.
   if (pending_count() == 0) return;
   int64_t operation_count = 0;
-  for (size_t i = 0; i < kShardCount; ++i) {
+  for (size_t i = 0; i < shard_count_; ++i) {
     Shard& shard = shards_[i];
     MutexLock lock(shard.mutex);
     int64_t link_count = 0;

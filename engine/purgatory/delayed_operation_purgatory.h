@@ -76,10 +76,7 @@ class DelayedOperationPurgatory {
   using WatchLink = DelayedOperation::WatchLink;
   using WatchList = IntrusiveList<WatchLink, DelayedOperationPurgatory>;
 
-  // Few, because a thread that wakes with cold caches misses once in each shard that it visits.
-  // Operations with a deadline all share the timer's lock anyway.
-  static constexpr size_t kShardCount = 8;
-  static constexpr size_t kMaxSpareLists = 64;
+  static constexpr size_t kMaxSpareLists = 512;  // of a shard
   static constexpr uint32_t kNoKeyKind = UINT32_MAX;
 
   struct alignas(kCacheLineBytes) Shard {
@@ -112,6 +109,7 @@ class DelayedOperationPurgatory {
   const Clock& clock_;
   Timer& timer_;
   ContinuationLane& lane_;
+  const size_t shard_count_;  // a power of two
   const std::unique_ptr<Shard[]> shards_;
   std::atomic<int64_t> pending_count_{0};
   std::atomic<uint64_t> next_arrival_{0};
