@@ -72,7 +72,7 @@ class Partition final : public RefCounted, private LogListener {
   // Prefetches the members that most requests read, and the count of references before them.
   void PrefetchForLookup() const {
     __builtin_prefetch(this);
-    __builtin_prefetch(&topic_id_);
+    __builtin_prefetch(&watches_);
   }
   // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
@@ -199,7 +199,7 @@ class Partition final : public RefCounted, private LogListener {
   void TellFollowers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TellIsrChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  // The members up to watches_ fill two cache lines (PrefetchForLookup).
+  // The members up to watches_ lie in the first two cache lines (PrefetchForLookup).
   const LogRef log_;
   // Copies of state_, stored with release under mutex_. leader_ is stored before high_watermark_,
   // so a thread that loads them the other way round never takes a later leader's commit for ours.

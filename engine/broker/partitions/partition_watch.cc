@@ -6,7 +6,8 @@
 
 namespace gyre {
 
-PartitionWatch::PartitionWatch(PartitionWatcher& watcher) : watcher_(watcher) {}
+PartitionWatch::PartitionWatch(PartitionWatcher& watcher, Role role)
+    : watcher_(watcher), role_(role) {}
 
 PartitionWatch::~PartitionWatch() {
   Disarm();
@@ -21,7 +22,8 @@ void PartitionWatch::Arm(PartitionWatchList& list) {
   }
   is_unchanged_ = true;
   MutexLock lock(list.mutex_);
-  if (!IntrusiveListNode<PartitionWatchList>::linked()) list.armed_.PushBack(this);
+  if (IntrusiveListNode<PartitionWatchList>::linked()) return;
+  (role_ == Role::kWriter ? list.writers_ : list.readers_).PushBack(this);
 }
 
 void PartitionWatch::Disarm() {
@@ -67,21 +69,26 @@ bool PartitionWatcher::TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit)
   return has_fired;
 }
 
-void MovingWatch::MoveTo(PartitionWatchList& list) {
+bool MovingWatch::TryElseWatch(PartitionWatchList& list, absl::FunctionRef<bool()> is_done) {
+  if (is_done()) return true;
+  // A watch that is still listed as fired would not check the key again.
   watcher_.TakeFired([](PartitionWatch& /*watch*/) {});
   watch_.Arm(list);
+  return is_done();  // A change before Arm has fired no watch.
 }
 
 void PartitionWatchList::Fire() {
   // The lock keeps each watch and its watcher alive.
   MutexLock lock(mutex_);
-  while (PartitionWatch* watch = armed_.PopFront()) watch->watcher_.AddFired(*watch);
+  for (auto* const armed : {&writers_, &readers_}) {
+    while (PartitionWatch* watch = armed->PopFront()) watch->watcher_.AddFired(*watch);
+  }
 }
 
 void PartitionWatchList::AddToWorkingSet(WorkingSet::Recorder& set) {
   set.Add(this);
   if (!mutex_.TryLock()) return;
-  set.Add(armed_.front());
+  set.Add(readers_.front());
   mutex_.Unlock();
 }
 

@@ -1,6 +1,6 @@
 // Tells a reader of many partitions which of them have changed, so that the reader need not look at
 // the others. A watch fires once and must then be armed again. A reader that has gone away
-// therefore costs each partition one notice.
+// therefore costs each partition one notice. A writer of many partitions waits with a MovingWatch.
 //
 // Lock order: a PartitionWatchList, then a PartitionWatcher, the purgatory or an InlineLane.
 #ifndef GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_WATCH_H_
@@ -29,7 +29,11 @@ class PartitionWatchList;
 class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
                        public IntrusiveListNode<PartitionWatcher> {
  public:
-  explicit PartitionWatch(PartitionWatcher& watcher);
+  // A writer's watch fires before those of the readers, so that its answer waits for none of
+  // theirs.
+  enum class Role : uint8_t { kReader, kWriter };
+
+  explicit PartitionWatch(PartitionWatcher& watcher, Role role = Role::kReader);
   ~PartitionWatch();
 
   // The next change of the list's partition fires the watch. Arm before reading the partition.
@@ -46,6 +50,7 @@ class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
 
   PartitionWatcher& watcher_;
   RefPtr<PartitionWatchList> list_;
+  const Role role_;
   bool is_unchanged_ = false;
 };
 
@@ -54,8 +59,8 @@ class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
 // Threads: any.
 class PartitionWatcher {
  public:
-  // Returns a key. From now on, a watch that fires while no fired watch waits to be taken checks
-  // that key in `purgatory`.
+  // Returns the key for the owner's operation. From now on, a watch that fires while no fired watch
+  // waits to be taken checks that key in `purgatory`.
   WatchKey ReportTo(DelayedOperationPurgatory& purgatory);
   // Returns whether any watch had fired. `visit` runs under the watcher's lock.
   bool TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit);
@@ -77,19 +82,18 @@ class PartitionWatcher {
   RefPtr<ReceiveDelay> delay_ ABSL_GUARDED_BY(mutex_);
 };
 
-// The only watch of an operation that needs all of its partitions, and so can wait for one at a
-// time.
+// The only watch of a writer, which needs all of its partitions and so can wait for one at a time.
 //
-// Threads: those of the operation, one at a time.
+// Threads: those of the writer's operation, one at a time.
 class MovingWatch {
  public:
   WatchKey ReportTo(DelayedOperationPurgatory& purgatory) { return watcher_.ReportTo(purgatory); }
-  // The next change of the list's partition checks the key. Move before reading the partition.
-  void MoveTo(PartitionWatchList& list);
+  // Returns `is_done()`. After false, the next change of the list's partition checks the key.
+  bool TryElseWatch(PartitionWatchList& list, absl::FunctionRef<bool()> is_done);
 
  private:
   PartitionWatcher watcher_;
-  PartitionWatch watch_{watcher_};
+  PartitionWatch watch_{watcher_, PartitionWatch::Role::kWriter};
 };
 
 // The armed watches of one partition. Watches hold this list instead of the partition, so that an
@@ -100,7 +104,7 @@ class PartitionWatchList final : public RefCounted {
  public:
   // Call after the change is visible.
   void Fire();
-  // Adds the list and, unless another thread holds the lock, its first armed watch.
+  // Adds the list and, unless another thread holds the lock, the first reader's watch.
   void AddToWorkingSet(WorkingSet::Recorder& set);
 
  private:
@@ -109,7 +113,8 @@ class PartitionWatchList final : public RefCounted {
   ~PartitionWatchList() override = default;
 
   Mutex mutex_;
-  IntrusiveList<PartitionWatch, PartitionWatchList> armed_ ABSL_GUARDED_BY(mutex_);
+  IntrusiveList<PartitionWatch, PartitionWatchList> writers_ ABSL_GUARDED_BY(mutex_);
+  IntrusiveList<PartitionWatch, PartitionWatchList> readers_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace gyre

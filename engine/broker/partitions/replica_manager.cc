@@ -110,6 +110,7 @@ void ReplicaManager::Pick(const Partitions& partitions, absl::Span<const Lookup>
     if (const Partition* const partition = at(lookup.index)) partition->PrefetchForLookup();
   }
   for (const Lookup& lookup : lookups) {
+    DCHECK(!*lookup.result) << "no partition may end under a shard's lock";
     Partition* const partition = at(lookup.index);
     if (partition == nullptr) continue;
     partition->log().PrefetchOffline();
@@ -458,8 +459,8 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
 
 void ReplicaManager::Waker::OnPartitionChanged(const Partition& partition) {
   manager_.produce_purgatory_.CheckAndComplete(partition.watch_key());
+  partition.watches().Fire();  // before the fetches' key, since produces have watches too
   manager_.fetch_purgatory_.CheckAndComplete(partition.watch_key());
-  partition.watches().Fire();
   // Otherwise a follower learns the high watermark with its next answer, as in Kafka.
   if (manager_.config_.cluster.replication.fetch_from_rack && partition.has_followers()) {
     OnNewsForFollowers(partition);

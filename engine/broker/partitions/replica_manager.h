@@ -70,7 +70,7 @@ class ReplicaManager {
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
   PartitionRef Find(const Uuid& topic_id, int32_t partition) const;
   // Sets `partition` of each item to Find(topic, item.index). One lock serves many items, and their
-  // cache misses overlap.
+  // cache misses overlap. Precondition: each `partition` is null.
   template <typename Topic, typename Item>
   void FindEach(const Topic& topic, std::vector<Item>& items) const {
     for (size_t first = 0; first < items.size(); first += kMaxLookupCount) {
@@ -142,7 +142,7 @@ class ReplicaManager {
 
  private:
   static constexpr size_t kShardCount = 64;
-  // Under one lock, which all partitions of the topic share.
+  // The lookups hold a lock that all partitions of the topic share.
   static constexpr size_t kMaxLookupCount = 64;
   // Index = partition number; null where this broker has none.
   using Partitions = std::vector<PartitionRef>;
@@ -155,7 +155,7 @@ class ReplicaManager {
 
   struct Lookup {
     int32_t index;
-    PartitionRef* result;  // Precondition: null, since no partition may end under a shard's lock.
+    PartitionRef* result;
   };
 
   // The partitions of one topic that could not be made.

@@ -63,6 +63,7 @@ TEST_F(ProduceTest, AcksAllIsAnsweredAfterTheSync) {
 class WideProduceTest : public BrokerTest {
  protected:
   static constexpr int32_t kPartitionCount = 3;  // of each topic
+  static constexpr ErrorCode kNone = ErrorCode::kNone;
 
   void SetUp() override {
     BrokerTest::SetUp();
@@ -112,7 +113,7 @@ TEST_F(WideProduceTest, TheRequestHasOneKeyAndIsAnsweredAtTheLastSyncInEveryOrde
       ASSERT_EQ(broker->replicas().produce_purgatory().watched_count(), 1);
       Finish(syncs.at(next));
     }
-    ASSERT_EQ(Errors(), std::vector(order.size(), ErrorCode::kNone));
+    ASSERT_EQ(Errors(), std::vector(order.size(), kNone));
   } while (std::ranges::next_permutation(order).found);
 }
 
@@ -120,28 +121,35 @@ TEST_F(WideProduceTest, AtTheDeadlineOnlyTheUncommittedPartitionsTimeOut) {
   const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
   for (const size_t next : {0, 2, 3, 5}) Finish(syncs.at(next));
   AdvanceMs(1001);
-  constexpr ErrorCode kNone = ErrorCode::kNone;
   constexpr ErrorCode kLate = ErrorCode::kRequestTimedOut;
   EXPECT_EQ(Errors(), (std::vector{kNone, kLate, kNone, kNone, kLate, kNone}));
   for (const size_t next : {1, 4}) Finish(syncs.at(next));
 }
 
-TEST_F(WideProduceTest, TheEndOfTheWatchedPartitionMovesTheWatch) {
+TEST_F(WideProduceTest, TheDeletionOfTheWatchedPartitionMovesTheWatch) {
   const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
-  broker->replicas().Apply({broker->metadata().Current()->FindTopic("u")}, {});
+  broker->replicas().Apply({broker->metadata().Current()->FindTopic("t")}, {});
   Pump();
-  for (const size_t next : {0, 1, 2}) {
+  for (const size_t next : {3, 4, 5}) {
     EXPECT_FALSE(exchange_->answered());
     Finish(syncs.at(next));
   }
-  constexpr ErrorCode kNone = ErrorCode::kNone;
   constexpr ErrorCode kGone = ErrorCode::kUnknownTopicOrPartition;
-  EXPECT_EQ(Errors(), (std::vector{kNone, kNone, kNone, kGone, kGone, kGone}));
-  for (const size_t next : {3, 4, 5}) Finish(syncs.at(next));
+  EXPECT_EQ(Errors(), (std::vector{kGone, kGone, kGone, kNone, kNone, kNone}));
+  for (const size_t next : {0, 1, 2}) Finish(syncs.at(next));
+}
+
+TEST_F(WideProduceTest, APartitionThatGoesOfflineWithoutTheWatchIsReported) {
+  const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
+  broker->replicas().Find("u", 1)->log().GoOffline(absl::DataLossError("the disk has failed"));
+  for (const size_t next : {0, 1, 2, 3, 5}) Finish(syncs.at(next));
+  constexpr ErrorCode kOffline = ErrorCode::kKafkaStorageError;
+  EXPECT_EQ(Errors(), (std::vector{kNone, kNone, kNone, kNone, kOffline, kNone}));
+  Finish(syncs.at(4));
 }
 
 TEST_F(ProduceTest, EachOfManyPartitionsGetsItsOwnBatchByNameAndById) {
-  constexpr int32_t kCount = 130;  // more than two lookups take
+  constexpr int32_t kCount = 130;  // A lookup takes 64 partitions at most.
   ASSERT_EQ(CreateTopic("wide", kCount), ErrorCode::kNone);
   std::vector<std::string> batches;
   for (int32_t index = 0; index <= kCount; ++index) batches.push_back(MakeBatch("x", index + 1));

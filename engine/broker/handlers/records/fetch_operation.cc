@@ -142,8 +142,13 @@ void FetchOperation::Start() {
   context_.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
     static_cast<FetchOperation&>(self).RequestComplete();
   });
-  services_.replicas.fetch_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this),
-                                                            WatchKeys());
+  DelayedOperationPurgatory& purgatory = services_.replicas.fetch_purgatory();
+  const RefPtr<DelayedOperation> self(this);
+  if (session_ != nullptr) {
+    purgatory.TryCompleteElseWatch(self, {session_->watcher().ReportTo(purgatory)});
+  } else {
+    purgatory.TryCompleteElseWatch(self, KeysOfPartitions());
+  }
 }
 
 bool FetchOperation::TryWait() {
@@ -161,9 +166,7 @@ bool FetchOperation::TryWait() {
   return true;
 }
 
-std::vector<WatchKey> FetchOperation::WatchKeys() const {
-  if (session_ != nullptr)
-    return {session_->watcher().ReportTo(services_.replicas.fetch_purgatory())};
+std::vector<WatchKey> FetchOperation::KeysOfPartitions() const {
   std::vector<WatchKey> keys;
   keys.reserve(found_count_);
   for (const TopicState& topic : topics_) {

@@ -156,7 +156,7 @@ class FetchOperation final : public DelayedOperation {
                                                     bool min_one_batch);
   // False: the memory limit has no room for the wait, or for the partitions that have woken in it.
   bool TryWait();
-  std::vector<WatchKey> WatchKeys() const;
+  std::vector<WatchKey> KeysOfPartitions() const;
   bool HasNewData() const;
   // HasNewData for a fetch with a session. Adds the resting partitions that have changed.
   bool TakeSessionChanges();

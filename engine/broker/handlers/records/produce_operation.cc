@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <ranges>
 #include <utility>
 
 #include "engine/base/ref_ptr.h"
@@ -257,7 +256,8 @@ void ProduceOperation::AwaitCommit() {
   if (waiting_count == 0) return Answer();
   DelayedOperationPurgatory& purgatory = services_.replicas.produce_purgatory();
   const RefPtr<DelayedOperation> self(this);
-  // In a cluster a late check may miss a commit, because the leader has changed meanwhile.
+  // With one watch the other partitions are checked late. In a cluster such a check might miss a
+  // commit, because the leader has changed meanwhile.
   if (waiting_count > 1 && services_.replicas.is_standalone()) {
     purgatory.TryCompleteElseWatch(self, {watch_.emplace().ReportTo(purgatory)});
     return;
@@ -292,15 +292,14 @@ bool ProduceOperation::TryDecide(PartitionState& state) {
 
 bool ProduceOperation::TryComplete() {
   bool are_all_decided = true;
-  // The write-ahead log commits in the order of the appends, so the watch seldom moves twice.
-  for (TopicState& topic : std::views::reverse(topics_)) {
-    for (PartitionState& state : std::views::reverse(topic.partitions)) {
-      if (TryDecide(state)) continue;
-      if (watch_.has_value()) {
-        watch_->MoveTo(state.partition->watches());
-        if (!TryDecide(state)) return false;
-      } else {
-        are_all_decided = false;
+  for (TopicState& topic : topics_) {
+    for (PartitionState& state : topic.partitions) {
+      if (!state.waiting) continue;
+      const auto try_decide = [&] { return TryDecide(state); };
+      if (!watch_.has_value()) {
+        are_all_decided &= try_decide();
+      } else if (!watch_->TryElseWatch(state.partition->watches(), try_decide)) {
+        return false;
       }
     }
   }

@@ -105,7 +105,7 @@ class ProduceOperation final : public DelayedOperation {
   RequestContext context_;
   const int16_t acks_;
   std::vector<TopicState> topics_;
-  // On the last undecided partition. Without this watch, the request has a key for each partition.
+  // The watch is on the first undecided partition. Without it, each partition has a key.
   std::optional<MovingWatch> watch_;
   proto::ProduceResponse response_;  // Answer fills it.
   // Unfinished appends, plus one for the starter. The thread that reaches zero continues the

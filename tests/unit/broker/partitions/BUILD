@@ -4,6 +4,7 @@ gyre_cc_test(
     name = "partitions_test",
     srcs = [
         "followers_test.cc",
+        "partition_watch_test.cc",
         "prefetch_test.cc",
         "replica_state_test.cc",
         "roles_test.cc",
@@ -12,6 +13,7 @@ gyre_cc_test(
     deps = [
         "//engine/base:limits",
         "//engine/base:random",
+        "//engine/base:ref_ptr",
         "//engine/base:working_set",
         "//engine/broker/fetch_sessions:delay_choice",
         "//engine/broker/handlers/records:inline_fetches",
@@ -24,6 +26,7 @@ gyre_cc_test(
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:partition_watch",
         "//engine/broker/partitions:replica_state",
+        "//engine/purgatory:delayed_operation_purgatory",
         "//proto:admin_api",
         "//proto:controller_api",
         "//proto:fetch",
