@@ -22,15 +22,14 @@ namespace gyre {
 class PartitionWatcher;
 class PartitionWatchList;
 
-// One reader's interest in one partition.
+// One reader's or writer's interest in one partition.
 //
-// Threads: those of the reader, one at a time.
+// Threads: those of the owner, one at a time.
 // Borrows: the watcher.
 class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
                        public IntrusiveListNode<PartitionWatcher> {
  public:
-  // A writer's watch fires before those of the readers, so that its answer waits for none of
-  // theirs.
+  // A partition fires its writers' watches before its readers', so that acknowledgements lead.
   enum class Role : uint8_t { kReader, kWriter };
 
   explicit PartitionWatch(PartitionWatcher& watcher, Role role = Role::kReader);
@@ -39,7 +38,7 @@ class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
   // The next change of the list's partition fires the watch. Arm before reading the partition.
   void Arm(PartitionWatchList& list);
   bool was_ever_armed() const { return static_cast<bool>(list_); }
-  // True from Arm until the reader takes the watch as fired.
+  // True from Arm until the owner takes the watch as fired.
   bool is_unchanged() const { return is_unchanged_; }
 
  private:
@@ -54,7 +53,7 @@ class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
   bool is_unchanged_ = false;
 };
 
-// The fired watches of one reader.
+// The fired watches of one owner.
 //
 // Threads: any.
 class PartitionWatcher {

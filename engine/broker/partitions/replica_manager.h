@@ -142,7 +142,7 @@ class ReplicaManager {
 
  private:
   static constexpr size_t kShardCount = 64;
-  // The lookups hold a lock that all partitions of the topic share.
+  // This limit bounds the time under a lock that all partitions of the topic share.
   static constexpr size_t kMaxLookupCount = 64;
   // Index = partition number; null where this broker has none.
   using Partitions = std::vector<PartitionRef>;

@@ -120,6 +120,7 @@ gyre_cc_test(
     tags = ["notsan"],
     deps = [
         ":broker_test_util",
+        "//proto:fetch",
         "//proto:produce",
     ],
 )

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "proto/fetch.h"
 #include "proto/produce.h"
 #include "tests/unit/broker/broker_test_util.h"
 
@@ -99,6 +100,12 @@ class WideProduceTest : public BrokerTest {
     return errors;
   }
 
+  void EnqueueResponse(ConnectionRequest* request) override {
+    BrokerTest::EnqueueResponse(request);
+    if (exchange_ != nullptr && !exchange_->answered()) ++earlier_answer_count_;
+  }
+
+  int earlier_answer_count_ = 0;  // while the produce waits
   const std::string batch_ = MakeBatch("x");
   proto::ProduceRequest request_{.acks = -1, .timeout_ms = 1000};
   std::shared_ptr<Exchange> exchange_;
@@ -115,6 +122,24 @@ TEST_F(WideProduceTest, TheRequestHasOneKeyAndIsAnsweredAtTheLastSyncInEveryOrde
     }
     ASSERT_EQ(Errors(), std::vector(order.size(), kNone));
   } while (std::ranges::next_permutation(order).found);
+}
+
+TEST_F(WideProduceTest, TheAnswerComesBeforeThatOfAConsumerOfTheFirstPartition) {
+  proto::FetchRequest fetch{.max_wait_ms = 500, .min_bytes = 1, .max_bytes = 1 << 20};
+  fetch.topics.push_back({.topic = "t", .partitions = {{.partition_max_bytes = 1 << 20}}});
+  const auto consumer = Send(fetch, 11);
+  ASSERT_FALSE(consumer->answered());
+  for (FileOperation* const sync : SendAndHoldSyncs()) file_io.Submit(sync);
+  Pump();
+  EXPECT_TRUE(exchange_->answered());
+  EXPECT_TRUE(consumer->answered());
+  EXPECT_EQ(earlier_answer_count_, 0);
+}
+
+TEST_F(WideProduceTest, TheFirstTopicMayHaveNoPartitions) {
+  request_.topic_data.insert(request_.topic_data.begin(), {.name = "none"});
+  for (FileOperation* const sync : SendAndHoldSyncs()) Finish(sync);
+  EXPECT_EQ(Errors(), std::vector(size_t{2} * kPartitionCount, kNone));
 }
 
 TEST_F(WideProduceTest, AtTheDeadlineOnlyTheUncommittedPartitionsTimeOut) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "engine/base/ref_ptr.h"
@@ -290,20 +291,31 @@ bool ProduceOperation::TryDecide(PartitionState& state) {
   return true;
 }
 
-bool ProduceOperation::TryComplete() {
+bool ProduceOperation::TryDecideEach() {
   bool are_all_decided = true;
   for (TopicState& topic : topics_) {
-    for (PartitionState& state : topic.partitions) {
-      if (!state.waiting) continue;
-      const auto try_decide = [&] { return TryDecide(state); };
-      if (!watch_.has_value()) {
-        are_all_decided &= try_decide();
-      } else if (!watch_->TryElseWatch(state.partition->watches(), try_decide)) {
-        return false;
-      }
-    }
+    for (PartitionState& state : topic.partitions) are_all_decided &= TryDecide(state);
   }
-  return are_all_decided && ForceComplete();
+  return are_all_decided;
+}
+
+bool ProduceOperation::TryDecideElseWatch(MovingWatch& watch) {
+  const auto is_decided = [&](PartitionState& state) {
+    return !state.waiting ||
+           watch.TryElseWatch(state.partition->watches(), [&] { return TryDecide(state); });
+  };
+  // One write usually commits all partitions. Woken by the first, the request is answered before
+  // the consumers of the others.
+  std::vector<PartitionState>& first = topics_.front().partitions;
+  if (!first.empty() && !is_decided(first.front())) return false;
+  // Several writes commit roughly in order, so the last partition is the one to wait for.
+  return std::ranges::all_of(std::views::reverse(topics_), [&](TopicState& topic) {
+    return std::ranges::all_of(std::views::reverse(topic.partitions), is_decided);
+  });
+}
+
+bool ProduceOperation::TryComplete() {
+  return (watch_.has_value() ? TryDecideElseWatch(*watch_) : TryDecideEach()) && ForceComplete();
 }
 
 void ProduceOperation::OnComplete() {

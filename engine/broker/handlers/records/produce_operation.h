@@ -92,6 +92,9 @@ class ProduceOperation final : public DelayedOperation {
   std::vector<WatchKey> KeysOfWaitingPartitions() const;
   // True when the partition's outcome is known.
   static bool TryDecide(PartitionState& state);
+  // Both are true when all outcomes are known. The second stops at one undecided partition.
+  bool TryDecideEach();
+  bool TryDecideElseWatch(MovingWatch& watch);
   void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
                        proto::ProduceResponse::Partition& partition,
                        proto::ProduceResponse& response) const;
@@ -105,7 +108,7 @@ class ProduceOperation final : public DelayedOperation {
   RequestContext context_;
   const int16_t acks_;
   std::vector<TopicState> topics_;
-  // The watch is on the first undecided partition. Without it, each partition has a key.
+  // Without a watch, each waiting partition has a key in the purgatory.
   std::optional<MovingWatch> watch_;
   proto::ProduceResponse response_;  // Answer fills it.
   // Unfinished appends, plus one for the starter. The thread that reaches zero continues the
