@@ -1,9 +1,11 @@
 """The values that flags and broker configs take, and the words of a refusal."""
 import calls
 from harness import Gyred, check, check_equal, run_command
+from held_calls import THREAD_STARTS, watching
+from live_flags import thread_directories
 from messages import Client
 
-INVALID_REQUEST = 42
+UNKNOWN_SERVER_ERROR, INVALID_REQUEST = -1, 42
 RELOGIN, THROTTLE = "sasl.kerberos.min.time.before.relogin", "leader.replication.throttled.rate"
 
 
@@ -47,4 +49,19 @@ def a_refused_number_is_told_both_bounds(binary: str, scratch: str) -> None:
         check("from 0 to 2147483647" in message, message)
 
 
-ALL = [a_harmless_config_of_kafka_is_stored_and_described_as_unused, a_refused_number_is_told_both_bounds]
+def a_thread_count_that_the_machine_refuses_acts_at_the_next_start(binary: str, scratch: str) -> None:
+    server = Gyred(binary, f"{scratch}/thread-limit", ["--num_io_threads=2"])
+    with watching(server, *THREAD_STARTS) as starts, Client(server.port) as client:
+        # The first change also starts the thread that makes the changes.
+        for refused in "", "live-flags":
+            starts.refuse(refused)
+            answer = alter(client, "1", "num.io.threads", "3" if refused else "4")
+            check_equal(answer["error_code"], UNKNOWN_SERVER_ERROR, "the error at the limit of threads")
+            check("for its next start" in answer["error_message"] and "TasksMax" in answer["error_message"], answer)
+            check_equal(len(thread_directories(server, "handler")), 2, "handlers at the limit")
+    with server:
+        calls.wait_until(lambda: len(thread_directories(server, "handler")) == 3, "the stored count of handlers")
+
+
+ALL = [a_harmless_config_of_kafka_is_stored_and_described_as_unused, a_refused_number_is_told_both_bounds,
+       a_thread_count_that_the_machine_refuses_acts_at_the_next_start]
