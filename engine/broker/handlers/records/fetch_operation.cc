@@ -143,11 +143,11 @@ void FetchOperation::Start() {
     static_cast<FetchOperation&>(self).RequestComplete();
   });
   DelayedOperationPurgatory& purgatory = services_.replicas.fetch_purgatory();
-  const RefPtr<DelayedOperation> self(this);
+  RefPtr<DelayedOperation> self(this);
   if (session_ != nullptr) {
-    purgatory.TryCompleteElseWatch(self, {session_->watcher().ReportTo(purgatory)});
+    purgatory.TryCompleteElseWatch(std::move(self), {session_->watcher().ReportTo(purgatory)});
   } else {
-    purgatory.TryCompleteElseWatch(self, KeysOfPartitions());
+    purgatory.TryCompleteElseWatch(std::move(self), KeysOfPartitions());
   }
 }
 
