@@ -132,6 +132,7 @@ class TestBroker : public ResponseSink {
   // Runs what handlers would run, until nothing is left.
   void Pump() {
     while (Continuation* continuation = channel_.TryTakeContinuation()) {
+      ++continuation_count;
       continuation->run(continuation);
     }
   }
@@ -238,6 +239,7 @@ class TestBroker : public ResponseSink {
   void EnqueueRoom(int) override {}
   InlineLane* inline_lane() override { return &processor_lane; }
 
+  int64_t continuation_count = 0;    // that Pump has run
   InlineLane processor_lane{[] {}};  // closed unless a test opens it
   FaultInjectingFileSystem disk{1};
   ManualFileIo file_io;

@@ -124,15 +124,27 @@ TEST_F(WideProduceTest, TheRequestHasOneKeyAndIsAnsweredAtTheLastSyncInEveryOrde
   } while (std::ranges::next_permutation(order).found);
 }
 
+TEST_F(WideProduceTest, SyncsInTheOrderOfThePartitionsCostTwoTurns) {
+  const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
+  continuation_count = 0;
+  for (FileOperation* const sync : syncs) Finish(sync);
+  EXPECT_TRUE(exchange_->answered());
+  EXPECT_EQ(continuation_count, 2);
+}
+
 TEST_F(WideProduceTest, TheAnswerComesBeforeThatOfAConsumerOfTheFirstPartition) {
   proto::FetchRequest fetch{.max_wait_ms = 500, .min_bytes = 1, .max_bytes = 1 << 20};
   fetch.topics.push_back({.topic = "t", .partitions = {{.partition_max_bytes = 1 << 20}}});
-  const auto consumer = Send(fetch, 11);
-  ASSERT_FALSE(consumer->answered());
+  const auto without_session = Send(fetch, 11);
+  const auto opened = Call(proto::FetchRequest{.session_epoch = 0, .topics = fetch.topics}, 11);
+  ASSERT_NE(opened.session_id, 0);
+  fetch.session_id = opened.session_id;
+  fetch.session_epoch = 1;
+  const auto in_session = Send(fetch, 11);
+  ASSERT_FALSE(without_session->answered() || in_session->answered());
   for (FileOperation* const sync : SendAndHoldSyncs()) file_io.Submit(sync);
   Pump();
-  EXPECT_TRUE(exchange_->answered());
-  EXPECT_TRUE(consumer->answered());
+  EXPECT_TRUE(exchange_->answered() && without_session->answered() && in_session->answered());
   EXPECT_EQ(earlier_answer_count_, 0);
 }
 
