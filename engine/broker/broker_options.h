@@ -63,6 +63,7 @@ struct BrokerOptions {
   // The broker attaches this handler, which a server may need before the broker exists. Null: the
   // broker has its own.
   ApiRequestHandler* request_handler = nullptr;
+  int64_t cpu_count = INT64_MAX;  // that the process may use; see DelayedOperationPurgatory
 };
 
 }  // namespace gyre

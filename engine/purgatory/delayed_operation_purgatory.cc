@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <thread>
 #include <utility>
 
 #include "absl/hash/hash.h"
@@ -12,20 +11,22 @@
 namespace gyre {
 namespace {
 
+constexpr size_t kMaxSpareLists = 4096;  // of all shards
+
 // More shards make threads collide less often, but a thread that wakes with cold caches misses once
 // in each shard that it visits.
-size_t ShardCount() {
-  return std::bit_ceil(std::clamp<size_t>(size_t{4} * std::thread::hardware_concurrency(), 8, 64));
+size_t ShardCount(int64_t cpu_count) {
+  return std::bit_ceil(static_cast<size_t>(4 * std::clamp<int64_t>(cpu_count, 2, 16)));
 }
 
 }  // namespace
 
 DelayedOperationPurgatory::DelayedOperationPurgatory(const Clock& clock, Timer& timer,
-                                                     ContinuationLane& lane)
+                                                     ContinuationLane& lane, int64_t cpu_count)
     : clock_(clock),
       timer_(timer),
       lane_(lane),
-      shard_count_(ShardCount()),
+      shard_count_(ShardCount(cpu_count)),
       shards_(std::make_unique<Shard[]>(shard_count_)) {}
 
 DelayedOperationPurgatory::~DelayedOperationPurgatory() { Shutdown(); }
@@ -52,14 +53,14 @@ bool DelayedOperationPurgatory::Shard::Link(WatchLink* link) {
   return true;
 }
 
-void DelayedOperationPurgatory::Shard::Unlink(WatchLink* link) {
+void DelayedOperationPurgatory::Shard::Unlink(WatchLink* link, size_t max_spare_count) {
   MutexLock lock(mutex);
   if (!link->linked()) return;
   link->Unlink();
   --link_count;
   const auto entry = lists.find(link->key);
   if (!entry->second->empty()) return;
-  if (spare.size() < kMaxSpareLists) spare.push_back(std::move(entry->second));
+  if (spare.size() < max_spare_count) spare.push_back(std::move(entry->second));
   lists.erase(entry);
 }
 
@@ -161,7 +162,8 @@ void DelayedOperationPurgatory::Retire(DelayedOperation* operation) {
   if (!operation->watch_reference_.load(std::memory_order_acquire) && operation->link_count_ == 0) {
     return;
   }
-  for (WatchLink& link : operation->links()) ShardOf(link.key).Unlink(&link);
+  const size_t max_spare_count = kMaxSpareLists >> std::countr_zero(shard_count_);
+  for (WatchLink& link : operation->links()) ShardOf(link.key).Unlink(&link, max_spare_count);
   if (operation->watch_reference_.exchange(false, std::memory_order_acq_rel)) {
     pending_count_.fetch_sub(1, std::memory_order_relaxed);
     operation->ReleaseReference();

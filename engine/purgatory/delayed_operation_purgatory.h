@@ -36,7 +36,9 @@ namespace gyre {
 
 class DelayedOperationPurgatory {
  public:
-  DelayedOperationPurgatory(const Clock& clock, Timer& timer, ContinuationLane& lane);
+  // `cpu_count` says how many threads can run at once, and only affects the speed.
+  DelayedOperationPurgatory(const Clock& clock, Timer& timer, ContinuationLane& lane,
+                            int64_t cpu_count = INT64_MAX);
   DelayedOperationPurgatory(const DelayedOperationPurgatory&) = delete;
   DelayedOperationPurgatory& operator=(const DelayedOperationPurgatory&) = delete;
   // Shuts down.
@@ -76,7 +78,6 @@ class DelayedOperationPurgatory {
   using WatchLink = DelayedOperation::WatchLink;
   using WatchList = IntrusiveList<WatchLink, DelayedOperationPurgatory>;
 
-  static constexpr size_t kMaxSpareLists = 512;  // of a shard
   static constexpr uint32_t kNoKeyKind = UINT32_MAX;
 
   struct alignas(kCacheLineBytes) Shard {
@@ -90,7 +91,7 @@ class DelayedOperationPurgatory {
 
     // False when closed.
     bool Link(WatchLink* link) ABSL_LOCKS_EXCLUDED(mutex);
-    void Unlink(WatchLink* link) ABSL_LOCKS_EXCLUDED(mutex);
+    void Unlink(WatchLink* link, size_t max_spare_count) ABSL_LOCKS_EXCLUDED(mutex);
   };
 
   Shard& ShardOf(const WatchKey& key) const;

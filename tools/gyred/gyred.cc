@@ -331,7 +331,8 @@ int main(int argc, char** argv) {
     return 0;
   }
   google::InitGoogleLogging(argv[0]);
-  gyre::FitNetworkThreadsToCpus(gyre::doctor::GatherProcess(/*pid=*/0));
+  const gyre::doctor::ProcessFacts process = gyre::doctor::GatherProcess(/*pid=*/0);
+  gyre::FitNetworkThreadsToCpus(process);
   bool is_partial = false;
   const absl::StatusOr<std::vector<std::string>> remarks =
       gyre::ImportKafkaConfig(flags, &is_partial);
@@ -351,5 +352,6 @@ int main(int argc, char** argv) {
   if (gyre::CheckConfigWanted())
     return PrintChecked(gyre::CheckConfigText(flags, *remarks), *options);
   for (const std::string& remark : *remarks) LOG(WARNING) << remark;
+  options->broker.cpu_count = process.usable_cpu_count();
   return Run(argv[0], flags, *std::move(options));
 }

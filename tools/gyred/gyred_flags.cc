@@ -62,10 +62,8 @@ FlagValues LastingFlags(const FlagRegistry& flags) {
 }  // namespace
 
 void FitNetworkThreadsToCpus(const doctor::ProcessFacts& process) {
-  const int64_t quota_cpu_count = (process.cgroup_cpu_percent - 1) / 100 + 1;
-  const int64_t count = std::clamp<int64_t>(std::min(process.cpu_count, quota_cpu_count), 1,
-                                            SocketServerOptions().num_network_threads);
-  SetFlagDefault(kNetworkThreads, count);
+  SetFlagDefault(kNetworkThreads, std::min<int64_t>(process.usable_cpu_count(),
+                                                    SocketServerOptions().num_network_threads));
 }
 
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {

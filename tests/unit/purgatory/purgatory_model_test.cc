@@ -71,7 +71,9 @@ class Operation : public DelayedOperation {
 
 class World {
  public:
-  explicit World(uint64_t seed) : random_(seed) {}
+  explicit World(uint64_t seed)
+      : random_(seed),
+        purgatory_(clock_, timer_, lane_, /*cpu_count=*/static_cast<int64_t>(seed % 20)) {}
   ~World() { EXPECT_EQ(alive_, 0); }
 
   void Run() {
@@ -322,7 +324,7 @@ class World {
   int next_id_ = 0;
   int in_turn_ = -1;
   int alive_ = 0;
-  DelayedOperationPurgatory purgatory_{clock_, timer_, lane_};
+  DelayedOperationPurgatory purgatory_;
 };
 
 Operation::~Operation() { world_->OnGone(); }

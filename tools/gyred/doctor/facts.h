@@ -5,6 +5,7 @@
 #ifndef GYRE_TOOLS_GYRED_DOCTOR_FACTS_H_
 #define GYRE_TOOLS_GYRED_DOCTOR_FACTS_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -61,6 +62,11 @@ struct ProcessFacts {
   int64_t cgroup_memory_bytes = kUnlimited;
   int64_t cgroup_cpu_percent = kUnlimited;
   int64_t cgroup_task_count = kUnlimited;
+
+  // By the affinity and the quota, rounded up; at least 1.
+  int64_t usable_cpu_count() const {
+    return std::max<int64_t>(1, std::min(cpu_count, (cgroup_cpu_percent - 1) / 100 + 1));
+  }
 };
 
 struct MountFacts : Mount {
