@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <cstdint>
-#include <limits>
 #include <utility>
 
 #include "glog/logging.h"
@@ -114,6 +113,7 @@ bool TimingWheel::Cancel(TimerEntry* entry) {
   if (last->count == 0) {
     bag->last = last->previous;
     ReleaseChunk(last);
+    if (bag->empty()) first_tick_ = kUnknownTick;
   }
   return true;
 }
@@ -138,6 +138,7 @@ void TimingWheel::Insert(TimerEntry* entry, int64_t expiry_tick) {
     if (slot - current_slot < kSlotCount) {
       const auto index = static_cast<int>(((slot % kSlotCount) + kSlotCount) % kSlotCount);
       level.filled |= uint32_t{1} << index;
+      first_tick_ = std::min(first_tick_, slot * level.ticks_per_slot);
       return Push(&level.slots[index], entry, expiry_tick);
     }
   }
@@ -161,6 +162,7 @@ TimingWheel::Level& TimingWheel::LevelAt(size_t index) {
 TimingWheel::Slot TimingWheel::FirstFilled() {
   Slot first;
   for (const auto& level : levels_) {
+    if (level->filled == 0) continue;
     const int64_t current_slot = FloorDivide(current_tick_, level->ticks_per_slot);
     const auto current_index =
         static_cast<int>(((current_slot % kSlotCount) + kSlotCount) % kSlotCount);
@@ -211,8 +213,9 @@ void TimingWheel::AdvanceTo(int64_t now_ns, TimerList* expired) {
   Empty(&due_, expired);
   const int64_t target_tick = FloorDivide(now_ns, tick_ns_);
   if (target_tick <= current_tick_) return;
-  for (;;) {
+  while (first_tick_ <= target_tick) {
     const Slot slot = FirstFilled();
+    first_tick_ = slot.tick;
     if (slot.tick > target_tick) break;
     current_tick_ = slot.tick;
     slot.level->filled &= ~(uint32_t{1} << slot.index);
@@ -223,10 +226,8 @@ void TimingWheel::AdvanceTo(int64_t now_ns, TimerList* expired) {
 
 int64_t TimingWheel::NextExpiryNs() {
   if (!due_.empty()) return current_tick_ * tick_ns_;
-  const Slot slot = FirstFilled();
-  if (slot.tick == kNever) return kNever;
-  if (slot.tick > std::numeric_limits<int64_t>::max() / tick_ns_) return kNever;
-  return slot.tick * tick_ns_;
+  if (first_tick_ == kUnknownTick) first_tick_ = FirstFilled().tick;
+  return first_tick_ > kNever / tick_ns_ ? kNever : first_tick_ * tick_ns_;
 }
 
 size_t TimingWheel::CheckBag(const Bag& bag, int64_t first_tick, int64_t last_tick) const {
@@ -247,6 +248,7 @@ size_t TimingWheel::CheckBag(const Bag& bag, int64_t first_tick, int64_t last_ti
 
 void TimingWheel::CheckInvariants() const {
   size_t count = CheckBag(due_, INT64_MIN, current_tick_);
+  int64_t least_tick = kNever;
   for (const auto& level : levels_) {
     // An entry in a slot without its bit is missing from the count.
     for (uint32_t filled = level->filled; filled != 0; filled &= filled - 1) {
@@ -259,9 +261,11 @@ void TimingWheel::CheckInvariants() const {
       const int64_t last_tick = first_tick + std::min(level->ticks_per_slot - 1,
                                                       INT64_MAX - std::max<int64_t>(0, first_tick));
       count += CheckBag(level->slots[index], first_tick, last_tick);
+      least_tick = std::min(least_tick, first_tick);
     }
   }
   CHECK_EQ(count, size_);
+  CHECK(first_tick_ == kUnknownTick || first_tick_ == least_tick);
 }
 
 }  // namespace gyre

@@ -127,9 +127,12 @@ class TimingWheel {
   size_t CheckBag(const Bag& bag, int64_t first_tick, int64_t last_tick) const;
 
   static constexpr size_t kChunksAtOnce = 16;
+  static constexpr int64_t kUnknownTick = INT64_MIN;
 
   const int64_t tick_ns_;
   int64_t current_tick_;
+  // FirstFilled().tick, or kUnknownTick. An event loop asks in each turn, and mostly in vain.
+  int64_t first_tick_ = kNever;
   size_t size_ = 0;
   Bag due_;
   std::vector<std::unique_ptr<Level>> levels_;
