@@ -305,7 +305,7 @@ bool ProduceOperation::TryDecideElseWatch(MovingWatch& watch) {
            watch.TryElseWatch(state.partition->watches(), [&] { return TryDecide(state); });
   };
   // One write usually commits all partitions. Woken by the first, the request is answered before
-  // the consumers of the others.
+  // their consumers.
   std::vector<PartitionState>& first = topics_.front().partitions;
   if (!first.empty() && !is_decided(first.front())) return false;
   // Several writes commit roughly in order, so the last partition is the one to wait for.
