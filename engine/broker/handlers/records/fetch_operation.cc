@@ -143,11 +143,11 @@ void FetchOperation::Start() {
     static_cast<FetchOperation&>(self).RequestComplete();
   });
   DelayedOperationPurgatory& purgatory = services_.replicas.fetch_purgatory();
-  RefPtr<DelayedOperation> self(this);
   if (session_ != nullptr) {
-    purgatory.TryCompleteElseWatch(std::move(self), {session_->watcher().ReportTo(purgatory)});
+    purgatory.TryCompleteElseWatch(RefPtr<DelayedOperation>(this),
+                                   {session_->watcher().ReportTo(purgatory)});
   } else {
-    purgatory.TryCompleteElseWatch(std::move(self), KeysOfPartitions());
+    purgatory.TryCompleteElseWatch(RefPtr<DelayedOperation>(this), KeysOfPartitions());
   }
 }
 

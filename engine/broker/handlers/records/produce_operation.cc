@@ -256,11 +256,11 @@ void ProduceOperation::AwaitCommit() {
   }
   if (waiting_count == 0) return Answer();
   DelayedOperationPurgatory& purgatory = services_.replicas.produce_purgatory();
-  RefPtr<DelayedOperation> self(this);
   // With one watch the other partitions are checked late. In a cluster such a check might miss a
   // commit, because the leader has changed meanwhile.
   if (waiting_count > 1 && services_.replicas.is_standalone()) {
-    purgatory.TryCompleteElseWatch(std::move(self), {watch_.emplace().ReportTo(purgatory)});
+    purgatory.TryCompleteElseWatch(RefPtr<DelayedOperation>(this),
+                                   {watch_.emplace().ReportTo(purgatory)});
     return;
   }
   // The followers' fetches may need the memory of running requests, so a large request changes to
@@ -268,7 +268,7 @@ void ProduceOperation::AwaitCommit() {
   if (waiting_count > kMaxSmallPartitionCount) {
     context_.TryWait(topics_.size() + waiting_count, /*wait_ms=*/0);
   }
-  purgatory.TryCompleteElseWatch(std::move(self), KeysOfWaitingPartitions());
+  purgatory.TryCompleteElseWatch(RefPtr<DelayedOperation>(this), KeysOfWaitingPartitions());
 }
 
 std::vector<WatchKey> ProduceOperation::KeysOfWaitingPartitions() const {
