@@ -60,6 +60,7 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
                 .bypass_bytes = static_cast<int32_t>(random_.Between(100, 4000)),
                 .writeback = {.step_bytes = 2000, .max_total_bytes = 4000, .min_bytes = 100}};
   broker.recovery_thread_count = 0;
+  broker.cpu_count = 1;  // A check of the invariants visits each shard of a purgatory.
   broker.seed = random_.Next();
   broker.cleaner_seed = random_.Next();
   broker.wal_seed = random_.Next();
