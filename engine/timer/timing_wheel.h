@@ -131,7 +131,7 @@ class TimingWheel {
 
   const int64_t tick_ns_;
   int64_t current_tick_;
-  // FirstFilled().tick, or kUnknownTick. An event loop asks in each turn, and mostly in vain.
+  // FirstFilled().tick, or kUnknownTick. An event loop needs it in each turn; it seldom changes.
   int64_t first_tick_ = kNever;
   size_t size_ = 0;
   Bag due_;

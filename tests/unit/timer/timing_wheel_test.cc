@@ -162,7 +162,8 @@ TEST(TimingWheelTest, BehavesAsASortedMap) {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     Random random(seed);
-    int64_t now_ns = random.Between(-1000, 1'000'000) * kMs + random.Between(0, kMs - 1);
+    int64_t now_ns =
+        random.Between(-1'000'000'000, 1'000'000'000) * kMs + random.Between(0, kMs - 1);
     std::vector<std::unique_ptr<Entry>> entries;  // outlives the wheel
     TimingWheel wheel(now_ns);
     std::multimap<int64_t, TimerEntry*> oracle;
