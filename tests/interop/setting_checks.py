@@ -2,7 +2,7 @@
 import calls
 from harness import Gyred, check, check_equal, run_command
 from held_calls import THREAD_STARTS, watching
-from live_flags import thread_directories
+from live_flags import threads
 from messages import Client
 
 UNKNOWN_SERVER_ERROR, INVALID_REQUEST = -1, 42
@@ -52,15 +52,16 @@ def a_refused_number_is_told_both_bounds(binary: str, scratch: str) -> None:
 def a_thread_count_that_the_machine_refuses_acts_at_the_next_start(binary: str, scratch: str) -> None:
     server = Gyred(binary, f"{scratch}/thread-limit", ["--num_io_threads=2"])
     with watching(server, *THREAD_STARTS) as starts, Client(server.port) as client:
-        # The first change also starts the thread that makes the changes.
-        for refused in "", "live-flags":
-            starts.refuse(refused)
-            answer = alter(client, "1", "num.io.threads", "3" if refused else "4")
+        calls.wait_until(lambda: threads(server, "handler") == 2, "the handlers to name themselves")
+        # The first round refuses the thread that makes the changes, and the second a new handler.
+        for creator, count in ("", "4"), ("live-flags", "3"):
+            starts.refuse(creator)
+            answer = alter(client, "1", "num.io.threads", count)
             check_equal(answer["error_code"], UNKNOWN_SERVER_ERROR, "the error at the limit of threads")
             check("for its next start" in answer["error_message"] and "TasksMax" in answer["error_message"], answer)
-            check_equal(len(thread_directories(server, "handler")), 2, "handlers at the limit")
+            check_equal(threads(server, "handler"), 2, "handlers at the limit")
     with server:
-        calls.wait_until(lambda: len(thread_directories(server, "handler")) == 3, "the stored count of handlers")
+        calls.wait_until(lambda: threads(server, "handler") == 3, "the stored count of handlers")
 
 
 ALL = [a_harmless_config_of_kafka_is_stored_and_described_as_unused, a_refused_number_is_told_both_bounds,
