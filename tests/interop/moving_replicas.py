@@ -140,11 +140,12 @@ def a_partition_and_a_coordinators_log_move_under_load_and_through_kills(binary,
             with writer.running(server.port):
                 for topic in topics * 3:
                     await_moved(client, topic, move_to_other(client, topic, directories))
-                check_equal(metric(server, "gyre_log_moves_finished_total"), 6, "finished moves")
+                # The broker counts a move just after clients can see its end.
+                wait_until(lambda: metric(server, "gyre_log_moves_finished_total") == 6, "six finished moves")
                 throttle(client, 1000)
                 targets = {"orders": move_to_other(client, "orders", directories)}
                 wait_until(lambda: any(Path(targets["orders"]).glob("orders-0.*-future/*.log")), "the copy to begin")
-                check(metric(server, "kafka_server_replicaalterlogdirsmanager_maxlag") > 0, "the copy has no lag")
+                wait_until(lambda: metric(server, "kafka_server_replicaalterlogdirsmanager_maxlag") > 0, "the lag")
                 server.kill()
         for _ in range(4):
             server.start()
