@@ -129,12 +129,14 @@ class TestBroker : public ResponseSink {
     return closed;
   }
 
-  // Runs what handlers would run, until nothing is left.
-  void Pump() {
+  // Runs what handlers would run, until nothing is left. Returns the count of continuations.
+  int Pump() {
+    int count = 0;
     while (Continuation* continuation = channel_.TryTakeContinuation()) {
-      ++continuation_count;
       continuation->run(continuation);
+      ++count;
     }
+    return count;
   }
   void AdvanceMs(int64_t ms) {
     clock.AdvanceMs(ms);
@@ -239,7 +241,6 @@ class TestBroker : public ResponseSink {
   void EnqueueRoom(int) override {}
   InlineLane* inline_lane() override { return &processor_lane; }
 
-  int64_t continuation_count = 0;    // that Pump has run
   InlineLane processor_lane{[] {}};  // closed unless a test opens it
   FaultInjectingFileSystem disk{1};
   ManualFileIo file_io;

@@ -125,11 +125,13 @@ TEST_F(WideProduceTest, TheRequestHasOneKeyAndIsAnsweredAtTheLastSyncInEveryOrde
 }
 
 TEST_F(WideProduceTest, SyncsInTheOrderOfThePartitionsCostTwoTurns) {
-  const std::vector<FileOperation*> syncs = SendAndHoldSyncs();
-  continuation_count = 0;
-  for (FileOperation* const sync : syncs) Finish(sync);
+  int turn_count = 0;
+  for (FileOperation* const sync : SendAndHoldSyncs()) {
+    file_io.Submit(sync);
+    turn_count += Pump();
+  }
   EXPECT_TRUE(exchange_->answered());
-  EXPECT_EQ(continuation_count, 2);
+  EXPECT_EQ(turn_count, 2);
 }
 
 TEST_F(WideProduceTest, TheAnswerComesBeforeThatOfAConsumerOfTheFirstPartition) {
