@@ -145,7 +145,7 @@ def a_partition_and_a_coordinators_log_move_under_load_and_through_kills(binary,
                 throttle(client, 1000)
                 targets = {"orders": move_to_other(client, "orders", directories)}
                 wait_until(lambda: any(Path(targets["orders"]).glob("orders-0.*-future/*.log")), "the copy to begin")
-                wait_until(lambda: metric(server, "kafka_server_replicaalterlogdirsmanager_maxlag") > 0, "the lag")
+                check(metric(server, "kafka_server_replicaalterlogdirsmanager_maxlag") > 0, "the copy has no lag")
                 server.kill()
         for _ in range(4):
             server.start()
