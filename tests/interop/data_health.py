@@ -1,9 +1,11 @@
 """What a gyred says of data that is missing, cannot be made or is taken from under it."""
+import glob
 import os
 import re
 import resource
 import shutil
 import stat
+import time
 
 import calls
 import kafka_wire as wire
@@ -15,6 +17,7 @@ from limited import launcher
 from messages import Client
 
 KAFKA_STORAGE_ERROR = 56
+MAX_TIMESTAMP = -3
 
 
 def start(binary, scratch, name):
@@ -125,6 +128,27 @@ def records_return_from_an_unsaved_deletion_with_their_epoch(binary, scratch):
         check_equal((first["offset"], first["leader_epoch"]), (0, 0), "the first offset and its epoch")
 
 
+def a_segment_that_was_cut_under_the_broker_is_reported_and_not_skipped(binary, scratch):
+    with start(binary, scratch, "cut-segment") as server, Client(server.port) as client:
+        calls.create_topic(client, "t", 1, {"segment.bytes": str(1 << 20)})
+        for _ in range(2):  # Each batch fills a segment.
+            calls.produce_to_all(client, "t", 1, wire.batch([(None, bytes(600_000))]))
+        check_equal(server.stop(), 0, "exit code")
+    with server, Client(server.port) as client:
+        for segment in glob.glob(f"{server.directory}/t-0/*.log"):
+            os.truncate(segment, 0)
+        began = time.monotonic()
+        wanted = dict(topic="t", partitions=[dict(partition=0, fetch_offset=0, partition_max_bytes=1 << 20)])
+        [fetched] = client.call("Fetch", 12, topics=[wanted])["responses"][0]["partitions"]
+        check_equal(fetched["error_code"], KAFKA_STORAGE_ERROR, "the error of a fetch")
+        for timestamp in [0, MAX_TIMESTAMP] * 50:
+            wanted = dict(name="t", partitions=[dict(partition_index=0, timestamp=timestamp)])
+            [found] = client.call("ListOffsets", 7, replica_id=-1, topics=[wanted])["topics"][0]["partitions"]
+            check_equal(found["error_code"], KAFKA_STORAGE_ERROR, f"the error of a search for {timestamp}")
+        for text in "t-0: read at offset 0", "t-0: offset by timestamp", "t-0: largest timestamp":
+            server.check_limited_line(text, began)
+
+
 ALL = [
     *several_disks.ALL,
     *moving_replicas.ALL,
@@ -134,4 +158,5 @@ ALL = [
     a_partition_whose_directory_is_gone_is_not_empty,
     a_data_directory_that_is_moved_away_is_named,
     records_return_from_an_unsaved_deletion_with_their_epoch,
+    a_segment_that_was_cut_under_the_broker_is_reported_and_not_skipped,
 ]

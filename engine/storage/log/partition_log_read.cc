@@ -314,7 +314,8 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
       if (!status.ok()) {
         if (log_start_offset() > log_start)
           return OffsetForTimestamp(timestamp, upper_bound_offset);
-        LOG(ERROR) << topic_partition_.ToString() << ": offset by timestamp: " << status;
+        GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString()
+                                  << ": offset by timestamp: " << status;
         result.error = ErrorCode::kKafkaStorageError;
         return result;
       }
@@ -341,7 +342,8 @@ TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) c
         MaxTimestampInSegment(*left.back(), log_start, upper_bound_offset);
     if (!timestamp.ok()) {
       if (log_start_offset() > log_start) return OffsetOfMaxTimestamp(upper_bound_offset);
-      LOG(ERROR) << topic_partition_.ToString() << ": largest timestamp: " << timestamp.status();
+      GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString()
+                                << ": largest timestamp: " << timestamp.status();
       return {.error = ErrorCode::kKafkaStorageError};
     }
     largest = std::max(largest, *timestamp);

@@ -10,6 +10,9 @@ namespace gyre {
 bool BatchCursor::Fill() {
   const int64_t wanted = std::min<int64_t>(sizeof buffer_, end_ - next_position_);
   status_ = recent_.Read(file_, next_position_, buffer_, wanted, blocking_);
+  // The searches say OUT_OF_RANGE when a segment has no such batch, and their callers go on in the
+  // next segment.
+  if (absl::IsOutOfRange(status_)) status_ = absl::DataLossError(status_.message());
   buffer_position_ = next_position_;
   buffer_bytes_ = status_.ok() ? wanted : 0;
   return status_.ok();

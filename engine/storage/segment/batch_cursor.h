@@ -29,7 +29,7 @@ class BatchCursor {
   BatchCursor& operator=(const BatchCursor&) = delete;
 
   // Steps to the next batch. False at the end, and also, with an error in status(), when the next
-  // bytes are unreadable or no whole batch.
+  // bytes are unreadable. The error is DATA_LOSS if those bytes are missing or no whole batch.
   bool Next();
   const absl::Status& status() const { return status_; }
 

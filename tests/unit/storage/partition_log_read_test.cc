@@ -236,6 +236,21 @@ TEST(PartitionLogTest, TheLogRollsBySizeAndReadsGoOnInTheNextSegment) {
   }
 }
 
+TEST(PartitionLogTest, ASegmentWhoseFileHasShrunkIsNotTakenForCompacted) {
+  LogFixture f;
+  f.options.config.segment_bytes = 1000;
+  f.Create();
+  for (int i = 0; i < 50; ++i) f.Add(MakeBatch("a", 2));
+  ASSERT_TRUE(f.log->Close().ok());
+  f.Open(/*clean=*/true, 100);
+  for (const LogSegmentRef& segment : {f.log->Segments().front(), f.log->Segments().back()}) {
+    ASSERT_TRUE(segment->file()->Truncate(0).ok());
+    EXPECT_EQ(f.Read(segment->base_offset(), 1).error, ErrorCode::kKafkaStorageError);
+  }
+  EXPECT_EQ(f.log->OffsetForTimestamp(0, 100).error, ErrorCode::kKafkaStorageError);
+  EXPECT_EQ(f.log->OffsetOfMaxTimestamp(100).error, ErrorCode::kKafkaStorageError);
+}
+
 TEST(PartitionLogTest, ASliceOutlivesTheDeletionOfItsPartition) {
   LogFixture f;
   f.Create();
