@@ -281,6 +281,23 @@ def writes_that_find_no_room_log_one_line_in_ten_seconds(binary, scratch):
             server.check_limited_line(text, began)
 
 
+def rolls_that_find_no_room_log_one_line_in_ten_seconds(binary, scratch):
+    count = 40
+    with (SmallVolume(scratch, 64, "ext4") as volume, volume.broker(binary, "--log_min_free_bytes=0") as server,
+          Client(server.port) as client):
+        calls.create_topic(client, "t", count)
+        for _ in range(2):  # The second batch gets index entries, which the roll writes.
+            calls.produce_to_all(client, "t", count, wire.batch([(None, bytes(5000))]))
+        volume.take_blocks()
+        volume.take_inodes()
+        began = time.monotonic()
+        topics = [dict(name="t", partitions=[dict(partition_index=each, offset=2) for each in range(count)])]
+        for _ in range(5):
+            client.call("DeleteRecords", 2, topics=topics)
+        for text in "completes that index", "keep their disk space":
+            server.check_limited_line(text, began)
+
+
 def commits_and_config_changes_leave_half_of_the_reserve(binary, scratch):
     with SmallVolume(scratch, 64) as volume, volume.broker(binary) as server, Client(server.port) as client:
         half_reserve = (64 << 20) // 40
@@ -392,6 +409,7 @@ ALL = [
     a_small_replay_on_a_full_volume_is_served_at_once,
     a_replay_that_finds_no_room_is_finished_when_a_deletion_makes_room,
     writes_that_find_no_room_log_one_line_in_ten_seconds,
+    rolls_that_find_no_room_log_one_line_in_ten_seconds,
     commits_and_config_changes_leave_half_of_the_reserve,
     snapshots_of_many_producers_stay_small_beside_the_records,
     a_topic_in_the_lower_layer_of_an_overlay_is_deleted_and_made_again,

@@ -136,8 +136,11 @@ void LogCleaner::MaybeRollIdle(const Log& log) {
   if (!IsIdleRollDue(FactsOf(*log, now_ms), log->config(), now_ms, progress.last_idle_roll_ms))
     return;
   const absl::Status rolled = log->MaybeRollAt(end_offset);
-  if (rolled.ok()) progress.last_idle_roll_ms = now_ms;
-  LOG_IF(WARNING, !rolled.ok()) << rolled << "; the idle segment is compacted later";
+  if (rolled.ok()) {
+    progress.last_idle_roll_ms = now_ms;
+  } else {
+    GYRE_LOG_EVERY(WARNING, 10) << rolled << "; the idle segment is compacted later";
+  }
 }
 
 std::vector<LogCleaner::Log> LogCleaner::FindDueLogs(const PaceFunction& pace) {

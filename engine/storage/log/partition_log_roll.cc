@@ -93,9 +93,10 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
     GYRE_RETURN_IF_ERROR(active->appender().CutPadding());
     if (needs_sync) GYRE_RETURN_IF_ERROR(SyncFile(*active->file()));
   }
-  const absl::Status sealed = active->Seal();
-  // An index that cannot be written is rebuilt at the next open.
-  if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;
+  if (const absl::Status sealed = active->Seal(); !sealed.ok()) {
+    GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString() << ": " << sealed
+                              << "; a later checkpoint or start completes that index";
+  }
   const std::string path = this->path();
   if (unfinished_roll_ >= 0 && unfinished_roll_ != base_offset) {
     GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system(), path, unfinished_roll_));

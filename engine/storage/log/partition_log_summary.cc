@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/recovery/log_summary.h"
@@ -79,7 +80,8 @@ void PartitionLog::MaybeSaveResumePoint(int64_t min_growth_bytes) {
   }
   saved.Update(producers_.index().Save());
   if (synced_offset() > active->base_offset()) saved.Update(producers_.MaybeSnapshotAfterGrowth());
-  LOG_IF(WARNING, !saved.ok()) << saved << "; a recovery would read more of the log";
+  if (!saved.ok())
+    GYRE_LOG_EVERY(WARNING, 10) << saved << "; a recovery would read more of the log";
 }
 
 }  // namespace gyre

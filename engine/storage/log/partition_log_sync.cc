@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/file_error.h"
 #include "engine/storage/log/partition_log.h"
@@ -159,7 +160,7 @@ int64_t PartitionLog::MakeRecoveryPoint() {
     const absl::Status synced = segment->SyncIndexes();
     if (synced.ok()) continue;
     // The next start reads the segment and rebuilds its indexes.
-    LOG(WARNING) << topic_partition_.ToString() << ": " << synced;
+    GYRE_LOG_EVERY(WARNING, 10) << topic_partition_.ToString() << ": " << synced;
     return segment->base_offset();
   }
   return point;

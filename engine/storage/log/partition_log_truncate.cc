@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/log/log_checkpoints.h"
 #include "engine/storage/log/partition_log.h"
@@ -256,7 +257,8 @@ absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
     freed = Roll(offset);
   freed.Update(RemoveSegmentsBelowStart(&removed));
   if (!freed.ok()) {
-    LOG(WARNING) << freed << "; deleted records keep their disk space until retention runs";
+    GYRE_LOG_EVERY(WARNING, 10) << freed
+                                << "; deleted records keep their disk space until retention runs";
   }
   return offline_reason();
 }
