@@ -187,6 +187,23 @@ def competing_share_consumers_get_each_record_once(binary, scratch):
             list(consumers)
 
 
+def a_fetch_that_outlives_its_session_locks_no_record(binary, scratch):
+    with (Gyred(binary, os.path.join(scratch, "closed-share"), FLAGS) as server,
+          Client(server.port) as client, Client(server.port) as old_connection):
+        leaving = first_member(client, 1)
+        staying = share_clients.ShareMember(client, "g", "other", "t", leaving.topic_id).enter()
+        check_equal(client.produce("t", 0, BATCH, acks=-1), (0, 0), "produce")
+        check_equal(share_clients.acquired(leaving.fetch()), {0: 1}, "the first delivery")
+        calls.succeeded(staying.poll())
+        answer = old_connection.begin("ShareFetch", 2, group_id="g", member_id=leaving.name, max_wait_ms=60_000,
+                                      share_session_epoch=leaving.session_epoch, min_bytes=1, max_records=1)
+        leaving.session_epoch += 1
+        calls.wait_until(lambda: not leaving.acknowledge(topics=[])["error_code"], "the fetch to take its epoch")
+        calls.succeeded(leaving.close())
+        check_equal(share_clients.acquired(answer()), {}, "the records of the closed session")
+        check_equal(share_clients.acquired(staying.fetch()), {0: 2}, "the second delivery")
+
+
 def no_sync_is_put_off_while_a_share_consumer_waits(binary, scratch):
     with (Gyred(binary, os.path.join(scratch, "gathered-share"), [*FLAGS, "--log_flush_gather_ms=60000"]) as server,
           Client(server.port) as client):
@@ -201,6 +218,7 @@ ALL = [no_sync_is_put_off_while_a_share_consumer_waits,
        a_nearly_full_share_fetch_tries_only_a_few_more_partitions,
        a_share_consumers_backlog_keeps_its_turn_beside_news,
        competing_share_consumers_get_each_record_once,
+       a_fetch_that_outlives_its_session_locks_no_record,
        a_share_consumer_at_the_tail_wakes_no_handler,
        with_pool_dispatch_or_two_directories_handlers_store_a_share_consumers_state,
        after_a_stall_handlers_store_a_share_consumers_state,

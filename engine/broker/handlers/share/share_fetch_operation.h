@@ -73,8 +73,8 @@ class ShareFetchOperation final : public DelayedOperation {
 
   int64_t NowMs() const;
   void AnswerOrWait();
-  // Acquires if at least `min_bytes` are ready. Returns whether there are records, or errors that
-  // should not wait. Sets awaits_handler_.
+  // Acquires if at least `min_bytes` are ready. Returns whether to answer now: with records, with
+  // errors that should not wait, or because the session has ended. Sets awaits_handler_.
   bool TryAcquire(int64_t min_bytes);
   // Whether a processor has the time for this fetch with so many sources.
   bool IsBrief(size_t source_count) const;

@@ -134,6 +134,11 @@ ShareLeader::Visit ShareLeader::BeginAcknowledge(const ShareSessionKey& key, int
   return {.lock_duration_ms = GroupOf(key.group_id).values->record_lock_duration_ms};
 }
 
+bool ShareLeader::HasSession(const ShareSessionKey& key) {
+  MutexLock lock(mutex_);
+  return sessions_.Find(key) != nullptr;
+}
+
 void ShareLeader::NoteErrors(const ShareSessionKey& key,
                              absl::Span<const TopicIdPartition> partitions) {
   MutexLock lock(mutex_);

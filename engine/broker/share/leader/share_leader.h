@@ -88,6 +88,8 @@ class ShareLeader final : public MetricCollector, private Continuation {
                    absl::Span<const TopicIdPartition> forgotten, uint32_t& close_tag)
       ABSL_LOCKS_EXCLUDED(mutex_);
   Visit BeginAcknowledge(const ShareSessionKey& key, int32_t epoch) ABSL_LOCKS_EXCLUDED(mutex_);
+  // A request on another connection may close the session while a fetch waits.
+  bool HasSession(const ShareSessionKey& key) ABSL_LOCKS_EXCLUDED(mutex_);
   // The session's next answer must list these partitions, to say that their errors are over.
   void NoteErrors(const ShareSessionKey& key, absl::Span<const TopicIdPartition> partitions)
       ABSL_LOCKS_EXCLUDED(mutex_);

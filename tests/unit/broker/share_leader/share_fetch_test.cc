@@ -76,6 +76,17 @@ TEST_F(ShareFetchTest, AClosingRequestAcknowledgesAndReleasesTheRest) {
   EXPECT_EQ(Metric("kafka_server_sharesessioncache_sharesessionscount"), 1);
 }
 
+TEST_F(ShareFetchTest, AWaitingFetchOfAClosedSessionLeavesTheRecordsToOthers) {
+  Add(2);
+  EXPECT_EQ(Take(a), "0-1");
+  const auto stale = Begin(a);
+  const auto waiting = Begin(b);
+  a.epoch = kClosingShareEpoch;
+  EXPECT_EQ(Acknowledge(a, {}), ErrorCode::kNone);
+  EXPECT_EQ(Acquired(*stale), "");
+  EXPECT_EQ(Acquired(*waiting), "0-1x2");
+}
+
 TEST_F(ShareFetchTest, AReopenedSessionKeepsItsLocksAndOutlivesTheOldConnection) {
   Add(2);
   EXPECT_EQ(Take(a), "0-1");
