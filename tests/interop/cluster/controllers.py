@@ -12,7 +12,8 @@ from cluster.nodes import GYRED, JAVA
 from cluster.scripted_controller import BROKER, ScriptedController, scripted_cluster
 from cluster.scripted_quorum import record
 from harness import check, check_equal
-from held_calls import HeldCalls
+from held_calls import THREAD_STARTS, HeldCalls
+from live_flags import threads
 from moving_replicas import move
 from volumes import Volume
 
@@ -203,6 +204,21 @@ def level_that_gyred_lacks_is_refused_with_the_command_that_lowers_it(site):
         broker.start()
         controller.set_features({"group.version": 2})
         check_fails(broker, "group.version=2 (this broker has 0 to 1)")
+
+
+def thread_count_that_the_machine_refuses_acts_at_the_next_start(site):
+    with (HeldCalls(*THREAD_STARTS) as starts, ScriptedController() as controller,
+          unstarted_broker(site, controller.address()) as broker):
+        starts.spawn(broker.launch)
+        broker.await_serving()
+        wait_until(lambda: threads(broker, "handler") == 2, "the handlers to name themselves")
+        starts.refuse("")
+        controller.set_configs(BROKER, 1, {"num.io.threads": 3})
+        broker.await_log("a broker config of the cluster is not applied: .*TasksMax")
+        check_equal(threads(broker, "handler"), 2, "handlers at the limit")
+        broker.kill()
+        broker.start()
+        wait_until(lambda: threads(broker, "handler") == 3, "the stored count of handlers")
 
 
 def broker_configs_and_cordons_of_the_first_image_take_effect(site):
@@ -593,6 +609,7 @@ def register(suite):
               stop_without_a_controller_keeps_the_clean_marker, start_that_cannot_succeed_ends_with_its_remedy,
               registration_that_harms_a_controller_is_never_sent,
               level_that_gyred_lacks_is_refused_with_the_command_that_lowers_it,
+              thread_count_that_the_machine_refuses_acts_at_the_next_start,
               broker_configs_and_cordons_of_the_first_image_take_effect,
               broker_follows_elections_at_every_version, broker_serves_while_the_controller_is_gone_silent_or_strange,
               broker_leaves_a_shared_address_for_the_leaders_own,
