@@ -17,7 +17,7 @@ from harness import check, check_equal
 from messages import Client
 from volumes import Overlay, Volume, make_ext4
 
-KAFKA_STORAGE_ERROR = 56
+OUT_OF_ORDER_SEQUENCE_NUMBER, KAFKA_STORAGE_ERROR = 45, 56
 NOT_LEADER_OR_FOLLOWER = 6  # stands for the storage error in old versions of Fetch
 TOPIC_RESOURCE = 2
 LARGE_BATCH = wire.batch([(None, b"x" * 100_000)])
@@ -263,6 +263,22 @@ def a_replay_that_finds_no_room_is_finished_when_a_deletion_makes_room(binary, s
         check_equal(power_cut.aside_files(volume.outside("data")), [], "records set aside")
 
 
+def a_new_producers_second_batch_does_not_overtake_its_refused_first(binary, scratch):
+    def send(sequence):
+        batch = wire.batch([(None, bytes(100_000))], producer_id=producer_id, producer_epoch=0, base_sequence=sequence)
+        return client.produce("t", 0, batch)[0]
+
+    for flags in [], ["--log_min_free_bytes=0"]:  # The reserve refuses, or the write fails.
+        with SmallVolume(scratch, 16) as volume, volume.broker(binary, *flags) as server, Client(server.port) as client:
+            calls.create_topic(client, "t")
+            producer_id = calls.new_producer_id(client)
+            volume.take_blocks()
+            produce_until_refused(client, "t")
+            check_equal(send(0), KAFKA_STORAGE_ERROR, "the error of a full disk")
+            volume.give_back()
+            check_equal([send(1), send(0), send(1)], [OUT_OF_ORDER_SEQUENCE_NUMBER, 0, 0], "the errors with room")
+
+
 def writes_that_find_no_room_log_one_line_in_ten_seconds(binary, scratch):
     # Without a reserve the writes themselves fail, as they do when another program has just filled the disk.
     with (SmallVolume(scratch, 16) as volume, volume.broker(binary, "--log_min_free_bytes=0") as server,
@@ -408,8 +424,10 @@ ALL = [
     a_partition_moves_off_a_full_volume_and_not_back_without_room,
     a_small_replay_on_a_full_volume_is_served_at_once,
     a_replay_that_finds_no_room_is_finished_when_a_deletion_makes_room,
+    a_new_producers_second_batch_does_not_overtake_its_refused_first,
     writes_that_find_no_room_log_one_line_in_ten_seconds,
     rolls_that_find_no_room_log_one_line_in_ten_seconds,
+    a_stop_without_room_logs_one_line_for_each_log,
     commits_and_config_changes_leave_half_of_the_reserve,
     snapshots_of_many_producers_stay_small_beside_the_records,
     a_topic_in_the_lower_layer_of_an_overlay_is_deleted_and_made_again,

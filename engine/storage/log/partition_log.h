@@ -470,7 +470,7 @@ class PartitionLog : public Flushable,
   // Notes the memory that a run has touched, once in several runs.
   void MaybeRecordWorkingSet(const LogSegment& segment) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Measures the disk if `request` awaits room; false when the request is refused.
-  bool Admit(AppendRequest* request);
+  bool Admit(AppendRequest* request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.
   bool Place(AppendRequest* request, int64_t next_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -496,7 +496,8 @@ class PartitionLog : public Flushable,
   // succeeded (unfinished_roll_).
   absl::Status Roll(int64_t base_offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // False: no descriptor is free, and all of `list` is refused. The log stays online.
-  bool KeepOpenOrRefuse(const LogSegment& segment, AppendRequest* list, FileRef& kept);
+  bool KeepOpenOrRefuse(const LogSegment& segment, AppendRequest* list, FileRef& kept)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void OnWriteFailed(LogSegment& segment, const absl::Status& status, int64_t good_bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status CheckChangeable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);

@@ -52,6 +52,15 @@ bool IsJudged(const AppendRequest& request) {
   return header.has_producer() && (request.origin == AppendOrigin::kClient || header.is_control());
 }
 
+// Refuses a batch for a fault of the disk, such as a lack of space, which the next batch may not
+// meet.
+void RefuseForNow(AppendRequest* request, const absl::Status& why, ProducerState& producers) {
+  Refuse(request, ErrorCode::kKafkaStorageError, std::string(why.message()));
+  if (request->origin == AppendOrigin::kClient && IsJudged(*request)) {
+    producers.AwaitRetry(RecordBatchView(request->header), request->received_at_ms);
+  }
+}
+
 std::optional<TransactionMarker> MarkerIn(const AppendRequest& request,
                                           const RecordBatchView& header) {
   if (!header.is_control()) return std::nullopt;
@@ -331,7 +340,7 @@ void PartitionLog::RunWriter() {
 bool PartitionLog::Admit(AppendRequest* request) {
   if (!std::exchange(request->awaits_room, false)) return true;
   const absl::Status room = reserve()->Admit(std::ssize(request->records));
-  if (!room.ok()) Refuse(request, ErrorCode::kKafkaStorageError, std::string(room.message()));
+  if (!room.ok()) RefuseForNow(request, room, producers_.state());
   return room.ok();
 }
 
@@ -401,9 +410,7 @@ bool PartitionLog::KeepOpenOrRefuse(const LogSegment& segment, AppendRequest* li
   }
   RememberRefusal(file.status());
   GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString() << ": append refused: " << file.status();
-  for (; list != nullptr; list = list->next) {
-    Refuse(list, ErrorCode::kKafkaStorageError, std::string(file.status().message()));
-  }
+  for (; list != nullptr; list = list->next) RefuseForNow(list, file.status(), producers_.state());
   return false;
 }
 
@@ -431,7 +438,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& con
       if (run.count > 0) break;
       if (const absl::Status status = RollFor(*request, next_offset); !status.ok()) {
         RememberRefusal(status);
-        Refuse(request, ErrorCode::kKafkaStorageError, std::string(status.message()));
+        RefuseForNow(request, status, producers_.state());
         return request->next;  // The caller checks whether the log is still online.
       }
       segment = &segments_.ActiveForWriter();
@@ -466,10 +473,8 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
       .now_ms = run.requests[0]->received_at_ms};
   const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count, route);
   if (!status.ok()) {
-    for (int i = 0; i < run.count; ++i) {
-      Refuse(run.requests[i], ErrorCode::kKafkaStorageError, std::string(status.message()));
-    }
     producers_.state().RollBack();
+    for (int i = 0; i < run.count; ++i) RefuseForNow(run.requests[i], status, producers_.state());
     return OnWriteFailed(segment, status, extent.size_bytes);
   }
   producers_.Commit();

@@ -27,7 +27,7 @@ const Producer* ProducerState::Find(int64_t producer_id) const {
 ProducerVerdict ProducerState::Check(const RecordBatchView& header, TransactionVersion version,
                                      VerificationGuard guard) const {
   const Producer* const known = Find(header.producer_id());
-  ProducerVerdict verdict = known == nullptr ? ProducerVerdict() : known->Check(header);
+  ProducerVerdict verdict = known == nullptr ? CheckUnknown(header) : known->Check(header);
   if (!header.is_transactional() || verdict.original != nullptr ||
       verdict.error == ErrorCode::kInvalidProducerEpoch) {
     return verdict;
@@ -38,6 +38,14 @@ ProducerVerdict ProducerState::Check(const RecordBatchView& header, TransactionV
   }
   ProducerVerdict opening = CheckOpening(header, known, version, guard);
   return opening.is_new_batch() ? std::move(verdict) : std::move(opening);
+}
+
+ProducerVerdict ProducerState::CheckUnknown(const RecordBatchView& header) const {
+  const std::optional<int32_t> waiting =
+      guards_.LowestSequence({header.producer_id(), header.producer_epoch()});
+  if (!waiting.has_value() || header.base_sequence() <= *waiting) return {};
+  return ProducerVerdict::Refusal(ErrorCode::kOutOfOrderSequenceNumber, header,
+                                  absl::StrCat("its sequence ", *waiting, " is not stored yet"));
 }
 
 ProducerVerdict ProducerState::CheckOpening(const RecordBatchView& header, const Producer* known,
@@ -84,6 +92,10 @@ VerificationGuard ProducerState::IssueGuard(const RecordBatchView& header, int64
                        now_ms);
 }
 
+void ProducerState::AwaitRetry(const RecordBatchView& header, int64_t now_ms) {
+  if (Find(header.producer_id()) == nullptr) IssueGuard(header, now_ms);
+}
+
 Producer& ProducerState::StageProducer(const RecordBatchView& header, int64_t now_ms) {
   const int64_t id = header.producer_id();
   bool was_unknown = false;
@@ -92,6 +104,8 @@ Producer& ProducerState::StageProducer(const RecordBatchView& header, int64_t no
     last_staged_ = &entry->second;
     last_staged_id_ = id;
     was_unknown = is_new;
+    // The guard of AwaitRetry would refuse this producer once its state is forgotten.
+    if (is_new && !header.is_transactional()) guards_.Withdraw({id, header.producer_epoch()});
   }
   Producer& producer = *last_staged_;
   if (undo_.empty() || undo_.back().producer_id != id) undo_.push_back({id, was_unknown, producer});

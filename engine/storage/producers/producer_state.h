@@ -51,14 +51,16 @@ class ProducerState {
   ProducerState& operator=(const ProducerState&) = delete;
 
   // Judges a client's batch. An unknown producer may begin with any sequence, because its state may
-  // have expired, except in a transaction of version 2. Only a batch with a valid `guard` opens a
-  // transaction.
+  // have expired, except in a transaction of version 2 and behind its own refused batch. Only a
+  // batch with a valid `guard` opens a transaction.
   ProducerVerdict Check(const RecordBatchView& header,
                         TransactionVersion version = TransactionVersion::k1,
                         VerificationGuard guard = VerificationGuard::kNone) const;
   ProducerVerdict CheckMarker(const TransactionMarker& marker) const;
   // For a batch whose verdict needs verification.
   VerificationGuard IssueGuard(const RecordBatchView& header, int64_t now_ms);
+  // For a client's batch that the disk has refused, and that the client will send again.
+  void AwaitRetry(const RecordBatchView& header, int64_t now_ms);
 
   // Applies a batch that has its offsets. Does nothing for a batch without a producer id. Of the
   // control batches, only a marker that compaction has emptied has an effect here.
@@ -98,6 +100,7 @@ class ProducerState {
   const Producer* Find(int64_t producer_id) const;
   // The producer of `header`, which RollBack will restore.
   Producer& StageProducer(const RecordBatchView& header, int64_t now_ms);
+  ProducerVerdict CheckUnknown(const RecordBatchView& header) const;
   // The rules for a batch that would be the first of its transaction here. `known` may be null.
   ProducerVerdict CheckOpening(const RecordBatchView& header, const Producer* known,
                                TransactionVersion version, VerificationGuard guard) const;

@@ -34,6 +34,12 @@ std::optional<int32_t> VerificationGuards::LowestSequence(ProducerIdAndEpoch pro
   return found->second.lowest_sequence;
 }
 
+std::optional<int32_t> VerificationGuards::LowestSequence(ProducerIdAndEpoch producer) const {
+  const auto found = guards_.find({producer.id, producer.epoch});
+  if (found == guards_.end()) return std::nullopt;
+  return found->second.lowest_sequence;
+}
+
 void VerificationGuards::OnMarker(const TransactionMarker& marker) {
   ProducerIdAndEpoch ended = marker.producer;
   // A marker of version 2 carries the epoch of the next transaction, which may be waiting already.
@@ -61,7 +67,7 @@ void VerificationGuards::Clear() {
 void VerificationGuards::ForgetOlderHalf() {
   GYRE_LOG_EVERY(WARNING, 10)
       << "a partition forgets half of its " << count()
-      << " transactions that were never verified; a client may be inventing "
+      << " unverified transactions and refused new producers; a client may be inventing "
          "producer ids, or else raise --max_producer_states";
   std::vector<uint64_t> numbers;
   numbers.reserve(guards_.size());

@@ -1,7 +1,11 @@
 // Keeps a late write from opening a transaction that no coordinator would ever end (KIP-890). A
 // writer takes a guard, asks the coordinator whether the transaction has the partition, and shows
 // the guard with its batch. The transaction's marker withdraws the guard, so an answer from before
-// the marker opens nothing. Forgetting a guard is always safe: its batch is refused.
+// the marker opens nothing. Forgetting a transaction's guard is safe: its batch is refused.
+//
+// A guard also holds the lowest sequence that waits, so that no batch of an unknown producer
+// overtakes an earlier batch. A batch that the disk has refused gets a guard for that purpose
+// alone, and can be overtaken once that guard is forgotten.
 //
 // Threads: one at a time.
 // Owns: about 80 bytes for each guard.  Borrows: the budget, which may be null.
@@ -31,10 +35,12 @@ class VerificationGuards {
   VerificationGuards& operator=(const VerificationGuards&) = delete;
 
   // The batches of one producer and epoch share a guard. Beyond the budget the older half of the
-  // guards is forgotten, because the guard of a real producer is used within milliseconds.
+  // guards is forgotten, because the guard of a real transaction is used within milliseconds.
   VerificationGuard Issue(ProducerIdAndEpoch producer, int32_t sequence, int64_t now_ms);
   // The lowest sequence for which `guard` was issued; none when the guard is not valid.
   std::optional<int32_t> LowestSequence(ProducerIdAndEpoch producer, VerificationGuard guard) const;
+  // The same for any guard of the producer.
+  std::optional<int32_t> LowestSequence(ProducerIdAndEpoch producer) const;
 
   // Withdraws the guards of the marker's transaction and of the producer's earlier transactions.
   void OnMarker(const TransactionMarker& marker);

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -98,6 +99,22 @@ TEST_F(IdempotentLogTest, ARetryFailsWithTheWriteOfItsOriginal) {
   disk.ClearFaults();
   Add(MakeBatch("between"));
   EXPECT_EQ(Add(IdempotentBatch(7, 0, 1)), 2);
+}
+
+TEST_F(IdempotentLogTest, AnUnknownProducerDoesNotOvertakeItsRefusedBatch) {
+  const auto error_of = [&](int64_t producer_id, int32_t sequence) {
+    Append append(IdempotentBatch(producer_id, 0, sequence));
+    log->Append(&append.request);
+    return append.request.error;
+  };
+  disk.InjectFault({Fault::Operation::kWrite, 1, ENOSPC, true, ".log"});
+  ASSERT_EQ(error_of(7, 5), ErrorCode::kKafkaStorageError);
+  ASSERT_EQ(error_of(7, 6), ErrorCode::kOutOfOrderSequenceNumber);
+  disk.ClearFaults();
+  EXPECT_EQ(error_of(7, 6), ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(error_of(8, 6), ErrorCode::kNone);
+  EXPECT_EQ(error_of(7, 5), ErrorCode::kNone);
+  EXPECT_EQ(error_of(7, 6), ErrorCode::kNone);
 }
 
 TEST_F(IdempotentLogTest, ALogWithoutProducersWritesNoSnapshot) {
@@ -199,13 +216,21 @@ class Model {
     if (!own.empty() && sent.sequence != (sent.epoch > own[0].epoch ? 0 : own[0].next_sequence())) {
       return {ErrorCode::kOutOfOrderSequenceNumber, -1};
     }
-    if (is_disk_full) return {ErrorCode::kKafkaStorageError, -1};
+    if (own.empty() && refused_.contains(sent.id) && sent.sequence > refused_[sent.id]) {
+      return {ErrorCode::kOutOfOrderSequenceNumber, -1};
+    }
+    if (is_disk_full) {
+      if (own.empty()) refused_[sent.id] = sent.sequence;
+      return {ErrorCode::kKafkaStorageError, -1};
+    }
     sent.offset = end_offset();
     stored_.push_front(sent);
     return {ErrorCode::kNone, sent.offset};
   }
 
+  void ForgetRefusals() { refused_.clear(); }
   void TruncateTo(int64_t offset) {
+    if (end_offset() > offset) ForgetRefusals();
     while (end_offset() > offset) stored_.pop_front();
   }
   int64_t end_offset() const { return stored_.empty() ? 0 : stored_[0].offset + stored_[0].count; }
@@ -217,7 +242,8 @@ class Model {
     return own;
   }
 
-  std::deque<Batch> stored_;  // newest first
+  std::deque<Batch> stored_;            // newest first
+  std::map<int64_t, int32_t> refused_;  // the lowest refused sequence of an unknown producer
 };
 
 void SendSome(IdempotentLog& f, Model& model, Random& random) {
@@ -247,7 +273,10 @@ TEST(IdempotentModelTest, AnswersMatchTheHistoryThroughFullDisksRestartsAndTrunc
     Model model;
     for (int step = 0; step < 60 && !HasFailure(); ++step) {
       SendSome(f, model, random);
-      if (random.OneIn(6)) f.Restart(random.OneIn(2));
+      if (random.OneIn(6)) {
+        f.Restart(random.OneIn(2));
+        model.ForgetRefusals();
+      }
       if (random.OneIn(12)) {
         const int64_t offset = random.Between(model.end_offset() / 2, model.end_offset());
         ASSERT_TRUE(f.log->TruncateTo(offset).ok());

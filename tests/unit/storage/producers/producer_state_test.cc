@@ -39,6 +39,18 @@ TEST(ProducerStateTest, AProducerExpiresByTheTimestampOfItsLastBatch) {
   EXPECT_TRUE(Check(state, IdempotentBatch(1, 0, 9)).is_new_batch());
 }
 
+TEST(ProducerStateTest, AStoredRetryLeavesNoRuleForTheProducerAfterItsExpiry) {
+  ProducerState state;
+  const std::string first = IdempotentBatch(1, 0, 5);
+  state.AwaitRetry(RecordBatchView(first), kTestNow);
+  EXPECT_FALSE(Check(state, IdempotentBatch(1, 0, 6)).is_new_batch());
+  EXPECT_TRUE(Check(state, IdempotentBatch(1, 1, 6)).is_new_batch());
+  Store(state, first);
+  state.Expire(kTestNow + 1, /*expiration_ms=*/1);
+  ASSERT_TRUE(state.producers().empty());
+  EXPECT_TRUE(Check(state, IdempotentBatch(1, 0, 6)).is_new_batch());
+}
+
 TEST(ProducerStateTest, TheLastWriterIsUnknownAfterItsRemoval) {
   ProducerState state;
   const std::string first = IdempotentBatch(1, 0, 0);
