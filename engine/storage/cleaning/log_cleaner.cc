@@ -220,6 +220,11 @@ bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
     // A truncation may have lowered the cleaned offset just before FinishRound raised it.
     if (was_truncated()) log->set_cleaned_offset(0);
   }
+  // A round that nothing has interrupted waits for a commit, which may take long.
+  if (absl::IsAborted(result.status()) && log->log_start_offset() == facts.log_start_offset &&
+      round.pace(0).ok()) {
+    progress.retry_at_ms = clock_.NowMs() + config().backoff_ms;
+  }
   MutexLock lock(mutex_);
   counts_.io_bytes += io_bytes;
   // The cache of open files keeps only some deleted segments readable.

@@ -10,11 +10,11 @@
 
 namespace gyre {
 
-bool TransactionOutcomes::TryAdd(const RecordBatchView& marker) {
+bool TransactionOutcomes::TryAdd(const RecordBatchView& marker, int64_t end_offset) {
   const std::optional<TransactionMarker> parsed = ParseMarkerBatch(marker);
   if (!parsed.has_value()) return false;
-  const auto outcome =
-      parsed->commits ? TransactionOutcome::kCommitted : TransactionOutcome::kAborted;
+  auto outcome = parsed->commits ? TransactionOutcome::kCommitted : TransactionOutcome::kAborted;
+  if (marker.base_offset() >= end_offset) outcome = TransactionOutcome::kUnreplicated;
   std::vector<Run>& runs = runs_[marker.producer_id()];
   if (!runs.empty() && runs.back().outcome == outcome) runs.pop_back();
   runs.push_back({marker.base_offset(), outcome});
@@ -29,12 +29,12 @@ absl::StatusOr<TransactionOutcomes> TransactionOutcomes::Read(
     SegmentReader reader(*segment, pace);
     const absl::Status read = reader.ForEach([&]() -> absl::Status {
       const RecordBatchView header = reader.header();
-      if (!header.is_control() || !header.has_producer() || header.record_count() == 0 ||
-          header.base_offset() >= end_offset)
+      if (!header.is_control() || !header.has_producer() || header.record_count() == 0)
         return absl::OkStatus();
       GYRE_ASSIGN_OR_RETURN(const absl::string_view marker, reader.Load());
-      return outcomes.TryAdd(RecordBatchView(marker)) ? absl::OkStatus()
-                                                      : absl::DataLossError(reader.Where());
+      return outcomes.TryAdd(RecordBatchView(marker), end_offset)
+                 ? absl::OkStatus()
+                 : absl::DataLossError(reader.Where());
     });
     // Damage may hide a marker. A later marker would then be taken for that transaction's end.
     if (absl::IsDataLoss(read)) break;

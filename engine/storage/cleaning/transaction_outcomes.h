@@ -17,11 +17,13 @@
 
 namespace gyre {
 
-enum class TransactionOutcome : uint8_t { kCommitted, kAborted, kOpen };
+// kUnreplicated: the marker lies beyond the high watermark. kOpen: the log has no marker.
+enum class TransactionOutcome : uint8_t { kCommitted, kAborted, kUnreplicated, kOpen };
 
 class TransactionOutcomes {
  public:
-  // Reads the markers below `end_offset`, up to the first damage. Skips null segments.
+  // Reads the markers up to the first damage. Those from `end_offset` on count as unreplicated.
+  // Skips null segments.
   static absl::StatusOr<TransactionOutcomes> Read(absl::Span<const LogSegmentRef> segments,
                                                   int64_t end_offset, const PaceFunction& pace);
 
@@ -36,7 +38,7 @@ class TransactionOutcomes {
   };
 
   // False when the control batch is no marker.
-  bool TryAdd(const RecordBatchView& marker);
+  bool TryAdd(const RecordBatchView& marker, int64_t end_offset);
 
   absl::flat_hash_map<int64_t, std::vector<Run>> runs_;  // by producer id
 };

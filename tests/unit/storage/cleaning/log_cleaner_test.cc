@@ -259,6 +259,22 @@ TEST_F(LogCleanerTest, CompactionWaitsAtAnOpenTransactionAndGoesOnAfterItsMarker
   EXPECT_EQ(Text(), "2:a=3 4:b=2");
 }
 
+TEST_F(LogCleanerTest, AMarkerBeyondTheHighWatermarkOfARestartIsAwaited) {
+  AddSegment(KeyedBatch("a=1"));
+  AddAsCoordinator(KeyedBatch("a=2", InTransaction(7, 0)));
+  Roll();
+  AddAsCoordinator(Marker(7, 0, true));
+  ASSERT_TRUE(log->SyncNow().ok());
+  Restart();
+  log->set_high_watermark(2);
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(cleaner->Health().ok());
+  log->set_high_watermark(3);
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(CompactAfter(cleaner->config().backoff_ms));
+  EXPECT_EQ(Text(), "1:a=2");
+}
+
 TEST(LogCompactionTest, MarkerThatLetsARecordSupersedeOthersSurvivesAPowerCut) {
   CleaningFixture fixture(1, FlushMode::kNone);
   fixture.Add(KeyedBatch("a=1"));
