@@ -108,6 +108,9 @@ class HeldCalls:
         self._held.put(call)
         return call[1]
 
+    def release_one(self):
+        self._resume(self._held.get(timeout=60)[0])
+
     def release_until(self, prefix):
         """Lets the held calls go on until one is held on a thread whose name has that prefix."""
         while not (call := self._held.get(timeout=60))[1].startswith(prefix):

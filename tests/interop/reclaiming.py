@@ -4,19 +4,21 @@ import mmap
 import os
 import shutil
 import socket
+import time
 from pathlib import Path
 
 import calls
 import moving_replicas
-from full_disks import LARGE_BATCH, SmallVolume
-from harness import Skip, check, check_equal
-from held_calls import watching
+from full_disks import LARGE_BATCH, SMALL_BATCH, SmallVolume, lower_retention
+from harness import Gyred, Skip, check, check_equal
+from held_calls import THREAD_STARTS, watching
 from live_flags import metric, thread_directories
 from messages import Client
 
 HELD = "gyre_log_directory_reclaiming_bytes"
 COPIED = "gyre_log_move_copied_bytes_total"
 SEGMENT = "data/%s-0/00000000000000000000.log"
+EARLIEST = -2
 BATCHES = 100  # three steps
 TOPIC_BYTES = BATCHES * len(LARGE_BATCH)
 BRIEF = {"segment.bytes": str(6 << 20), "retention.bytes": "1"}
@@ -81,6 +83,25 @@ def retention_frees_in_steps_too(binary, scratch):
         fill(client, "brief", **BRIEF, **{"file.delete.delay.ms": "0"})
         calls.wait_until(lambda: steps(truncations) == 2, "the steps of the first segment")
         await_freed(server)
+
+
+def retention_goes_on_while_many_files_wait_for_their_removal(binary, scratch):
+    """Each segment is removed on a thread of its own, so a held start of a thread is a slow removal."""
+    count = 30
+    server = Gyred(binary, f"{scratch}/slow-removals", ["--log_retention_check_interval_ms=20"])
+    with watching(server, *THREAD_STARTS) as starts, Client(server.port) as client:
+        for topic, partitions in ("many", count), ("late", 1):
+            calls.create_topic(client, topic, partitions)
+            calls.produce_to_all(client, topic, partitions, SMALL_BATCH)
+        starts.hold("log-retention")
+        lower_retention(client, "many")
+        starts.await_held()
+        lower_retention(client, "late")
+        for _ in range(count // 3):
+            time.sleep(0.05)
+            starts.release_one()
+            starts.await_held()
+        check_equal(calls.offsets_at(client, "late", 1, time_ms=EARLIEST), {0: 1}, "the start of the later topic")
 
 
 def a_start_frees_the_files_of_deleted_segments_in_steps(binary, scratch):
@@ -195,7 +216,7 @@ def the_thread_has_the_priority_of_the_cleaner(binary, scratch):
 
 
 ALL = [a_deleted_topic_is_freed_in_steps_while_the_broker_serves, retention_frees_in_steps_too,
-       a_start_frees_the_files_of_deleted_segments_in_steps,
+       retention_goes_on_while_many_files_wait_for_their_removal, a_start_frees_the_files_of_deleted_segments_in_steps,
        a_backup_that_reads_or_links_a_removed_segment_gets_all_of_it, without_discard_no_file_is_truncated,
        a_disk_that_is_short_of_space_gets_it_back_at_once, a_move_counts_on_the_space_of_removed_files,
        no_network_thread_frees_a_file_although_space_is_short,

@@ -76,7 +76,9 @@ int64_t CleanerThreads::RunRetention() {
     next_retention_ms_ = clock_.NowMs() + cleaner_.config().retention_check_interval_ms;
   }
   DeletedFiles& files = cleaner_.deleted_files();
-  while (SleepUntil(0).ok() && files.TryRemoveOne(cleaner_.config().cpu)) {
+  // On a busy CPU, compaction may add files faster than this loop removes them.
+  while (SleepUntil(0).ok() && files.TryRemoveOne(cleaner_.config().cpu) &&
+         clock_.NowMs() < next_retention_ms_) {
   }
   // Compaction adds files without waking this thread.
   return std::min(
