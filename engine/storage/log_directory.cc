@@ -150,13 +150,15 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
   std::vector<wal::Client*> clients;
   clients.reserve(logs.size());
   for (const LogRef& log : logs) clients.push_back(log.get());
-  // After a failure, a start would set the deleted records aside instead of passing them over.
-  const absl::Status retired = wal_->Retire(clients);
-  LOG_IF(WARNING, !retired.ok()) << retired;
+  absl::Status retired = wal_->Retire(clients);
   // The last step reports the files that this step could not remove.
   ParallelFor(logs.size(), thread_count_, [&](size_t i) {
     RemoveEntries(directory_.file_system(), logs[i]->path()).IgnoreError();
   });
+  // A full disk has room now. After a second failure, a start would set the deleted records aside
+  // instead of passing them over.
+  if (!retired.ok()) retired = wal_->RepeatRetire();
+  LOG_IF(WARNING, !retired.ok()) << retired;
   // Repeats the step of Retire that a full disk may have prevented. The directories go last,
   // because their names tell the next start that the partitions were deleted and not lost.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(NamesOf(logs)));

@@ -171,6 +171,21 @@ def records_of_many_partitions_are_deleted_without_free_inodes(binary, scratch):
             check_equal({int(path.stem) for path in volume.outside("data").glob("t-*/*.log")}, {end}, "the segments")
 
 
+def records_of_a_topic_that_was_deleted_without_free_inodes_are_not_set_aside(binary, scratch):
+    with SmallVolume(scratch, 64) as volume, volume.broker(binary, "--log_min_free_bytes=0") as server:
+        with Client(server.port) as client:
+            calls.create_topic(client, "t", 4)
+            power_cut.await_room(server)
+            calls.produce_to_all(client, "t", 4, SMALL_BATCH)
+            volume.take_inodes()
+            delete_topic(client, "t")
+            calls.wait_until(lambda: not list(volume.outside("data").glob("t-*")), "the removal of the logs")
+        server.kill()
+        volume.give_back()
+        server.start()
+        check_equal(list(volume.outside("data").glob("*.aside")), [], "the files that were set aside")
+
+
 def the_ballast_outlasts_many_starts_with_many_partitions(binary, scratch):
     with SmallVolume(scratch, 16, inodes=600) as volume, volume.broker(binary) as server:
         orders = power_cut.Orders(server, 60)
@@ -419,6 +434,7 @@ ALL = [
     a_start_without_free_inodes_serves_and_frees,
     a_start_on_a_full_ext4_serves_and_frees,
     records_of_many_partitions_are_deleted_without_free_inodes,
+    records_of_a_topic_that_was_deleted_without_free_inodes_are_not_set_aside,
     the_ballast_outlasts_many_starts_with_many_partitions,
     a_full_second_disk_serves_reads_without_any_ballast,
     a_partition_moves_off_a_full_volume_and_not_back_without_room,

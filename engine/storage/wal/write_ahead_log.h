@@ -127,6 +127,8 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   // Ensures that no start replays the present entries of `logs`. No append to them may run.
   // Calls that wait at the same time share one write.
   absl::Status Retire(absl::Span<wal::Client* const> logs);
+  // Repeats the write of a failed Retire. Entries that were added since are not retired.
+  absl::Status RepeatRetire();
   // Starts the syncs that are due by time, and measures the room for growth. Called periodically.
   void Maintain();
   // Marks the file as empty, unless the WAL has failed. Precondition: every log is closed.

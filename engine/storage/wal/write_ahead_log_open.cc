@@ -94,6 +94,12 @@ absl::Status WriteAheadLog::Retire(absl::Span<wal::Client* const> logs) {
   return retired_write_ = file_.WriteRetired(retired_);
 }
 
+absl::Status WriteAheadLog::RepeatRetire() {
+  MutexLock file_lock(file_mutex_);
+  if (!retired_write_.ok()) retired_write_ = file_.WriteRetired(retired_);
+  return retired_write_;
+}
+
 void WriteAheadLog::Abandon() {
   MutexLock lock(mutex_);
   is_running_.store(false, std::memory_order_relaxed);
