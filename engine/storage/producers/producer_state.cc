@@ -117,7 +117,9 @@ void ProducerState::Stage(const RecordBatchView& header, int64_t now_ms) {
   if (!header.has_producer() || (header.is_control() && header.record_count() > 0)) return;
   Producer& producer = StageProducer(header, now_ms);
   if (header.is_control()) {
-    // A marker is emptied only after the records of its transaction, so the outcome has no effect.
+    // A marker is emptied only after the records of its transaction. A follower that was away for
+    // delete.retention.ms may still have them. An abort would hide the producer's later records
+    // too, because a consumer ends an abort only at a marker that says so.
     return StageMarker(header,
                        {.producer = {header.producer_id(), header.producer_epoch()},
                         .coordinator_epoch = producer.coordinator_epoch,
