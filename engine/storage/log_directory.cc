@@ -185,8 +185,8 @@ absl::Status LogDirectory::SetAside(absl::Span<const LogRef> logs) {
   GYRE_RETURN_IF_ERROR(Watch(Retire(logs, "-stray")));
   std::vector<wal::Client*> synced;
   for (const LogRef& log : logs) {
-    LOG(ERROR) << log->topic_partition().ToString() << ": its files, of topic id "
-               << log->topic_id().ToString() << ", are kept in " << log->path();
+    LOG(WARNING) << log->topic_partition().ToString() << ": its files, of topic id "
+                 << log->topic_id().ToString() << ", are kept in " << log->path();
     // A log that failed to open looks empty, although the write-ahead log may have its records.
     if (!log->is_offline() && log->synced_offset() == log->log_end_offset()) {
       synced.push_back(log.get());

@@ -252,11 +252,8 @@ absl::Status LogDirectory::Close(int64_t broker_epoch) {
   std::vector<absl::Status> closed(logs.size());
   ParallelFor(logs.size(), SyncThreads(), [&](size_t i) { closed[i] = logs[i]->Close(); });
   absl::Status first_error;
-  for (size_t i = 0; i < logs.size(); ++i) {
-    LOG_IF(ERROR, !closed[i].ok())
-        << "closing " << logs[i]->topic_partition().ToString() << ": " << closed[i];
-    first_error.Update(closed[i]);
-  }
+  // Each log has named its own error.
+  for (const absl::Status& status : closed) first_error.Update(status);
   first_error.Update(wal_->Close());
   first_error.Update(WriteCheckpoints());
   WriteSummaries(logs);

@@ -329,6 +329,21 @@ def rolls_that_find_no_room_log_one_line_in_ten_seconds(binary, scratch):
             server.check_limited_line(text, began)
 
 
+def a_stop_without_room_logs_one_line_for_each_log(binary, scratch):
+    count = 100  # Too many for the ballast to help.
+    with SmallVolume(scratch, 16, inodes=1000) as volume, volume.broker(binary) as server:
+        with Client(server.port) as client:
+            calls.create_topic(client, "t", count)
+            calls.produce_to_all(client, "t", count, SMALL_BATCH)
+        volume.take_blocks()
+        check_equal(server.stop(), 1, "exit code")
+        lines = [line for line in server.stderr().splitlines() if "t-99" in line]
+        check(len(lines) == 1 and "the next start recovers it" in lines[0], f"the lines of one log: {lines}")
+        began = time.monotonic()
+        server.start()
+        server.check_limited_line("writes the file when there is room", began)
+
+
 def commits_and_config_changes_leave_half_of_the_reserve(binary, scratch):
     with SmallVolume(scratch, 64) as volume, volume.broker(binary) as server, Client(server.port) as client:
         half_reserve = (64 << 20) // 40

@@ -74,9 +74,9 @@ absl::Status CheckRoomForCopy(const FutureLog& future) {
       space->usable_bytes + held_bytes - target.reserve()->ReservedOf(space->total_bytes);
   const int64_t needed_bytes = future.log()->size_bytes() - future.size_bytes();
   if (needed_bytes <= room_bytes) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat("the copy needs ", needed_bytes,
-                                                   " bytes, but the directory has room for ",
-                                                   std::max<int64_t>(room_bytes, 0)));
+  if (room_bytes < 0) return absl::ResourceExhaustedError("the directory is full");
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "the copy needs ", needed_bytes, " bytes, but the directory has room for ", room_bytes));
 }
 
 }  // namespace

@@ -446,7 +446,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
                    << log->topic_id() << "; its files are kept and not served";
       continue;
     }
-    LOG(INFO) << topic_partition.ToString() << ": finishing an interrupted deletion";
+    LOG(INFO) << topic_partition.ToString() << ": removing the log of a deleted topic";
     const absl::Status deleted = logs_->DeleteLogs({log});
     if (!deleted.ok()) {
       LOG(ERROR) << deleted.message();

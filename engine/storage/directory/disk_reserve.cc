@@ -117,6 +117,7 @@ absl::Status DiskReserve::Measure(int64_t wanted_bytes) {
   const std::string message = absl::StrCat(
       "data directory ", path_, " is full: ", space.usable_bytes,
       " bytes are free and log_min_free_bytes reserves ", reserved_bytes,
+      room_bytes < 0 ? "" : absl::StrCat(", which leaves no room for ", wanted_bytes, " bytes"),
       refuses_changes_ ? "; producers, offset commits and config changes" : "; producers",
       " are refused until you delete topics or records, lower the retention or "
       "enlarge the disk");

@@ -170,7 +170,7 @@ absl::Status PartitionLog::Close() {
   MutexLock write_lock(write_mutex_);
   if (std::exchange(closed_, true) || is_offline()) return offline_reason();
   const absl::Status synced = SyncEverything();
-  if (!synced.ok()) GoOffline(synced);
+  if (!synced.ok()) GoOffline(Annotate(synced, "closing failed, so the next start recovers it"));
   OnSynced(log_end_offset(), on_disk_.generation());
   // A group commit may have failed meanwhile, too.
   return offline_reason();

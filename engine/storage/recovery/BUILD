@@ -126,6 +126,7 @@ gyre_cc_library(
         ":segment_tail",
         ":set_aside",
         ":unsynced_tail",
+        "//engine/base:limited_log",
         "//engine/base:status_macros",
         "//engine/fs:file_error",
         "//engine/fs:file_system",

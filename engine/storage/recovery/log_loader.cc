@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/file_error.h"
 #include "engine/storage/recovery/interrupted_compaction.h"
@@ -34,7 +35,8 @@ bool ShowsDeliberateDeletion(FileSystem& file_system, const std::string& directo
 // Indexes and epochs follow from the batches, so a log on a full disk keeps them in memory.
 absl::Status OkIfOutOfSpace(const absl::Status& written) {
   if (!IsOutOfSpace(written)) return written;
-  LOG(WARNING) << written.message() << "; the log opens, and writes the file when there is room";
+  GYRE_LOG_EVERY(WARNING, 10) << written.message()
+                              << "; the log opens, and writes the file when there is room";
   return absl::OkStatus();
 }
 

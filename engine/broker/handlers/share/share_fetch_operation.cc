@@ -143,7 +143,8 @@ bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
     if (awaits_handler_) return false;
     const bool may_acquire = CollectOffers() && (TryFindBytes(min_bytes) || HasUrgentError());
     if (!may_acquire) return HasUrgentError();
-    // Only the end of its lock would release a record of a closed session.
+    // Only the end of its lock would release a record of a closed session. That still
+    // happens if the session closes during AcquireOffered.
     if (!call_->services().share_leader->HasSession(call_->key())) return true;
     AcquireOffered();
     if (has_records_) return true;

@@ -99,7 +99,8 @@ void BrokerShareChannel::GiveUp(PendingCall& call, ShareStateResult result) {
   failure_count_.fetch_add(1, std::memory_order_relaxed);
   if (result.message.empty()) {
     result.message =
-        "The share coordinator is not available; check the leaders of __share_group_state.";
+        "The share coordinator is not available; check that the partitions of __share_group_state "
+        "have leaders, and that their disks have room.";
   }
   GYRE_LOG_EVERY(WARNING, 10) << "the state of " << QuotedForLog(call.request.key.ToString())
                               << " could not be reached within " << kRetryTimeoutMs
