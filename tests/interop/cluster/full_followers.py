@@ -1,4 +1,4 @@
-"""A follower whose disk another program has filled still drops records, and keeps its replicas online."""
+"""A broker whose disk another program has filled keeps its replicas online, and as a follower still drops records."""
 import contextlib
 
 import calls
@@ -7,7 +7,7 @@ from calls import wait_until
 from cluster.formatting import format_directory
 from cluster.leading import NEVER_LAGS
 from cluster.scripted_controller import ScriptedController
-from full_disks import SMALL_BATCH, SmallVolume
+from full_disks import SMALL_BATCH, SmallVolume, produce_until_refused
 from harness import check, check_equal
 
 PARTITIONS = 24
@@ -81,6 +81,21 @@ def follower_without_free_inodes_skips_to_the_leaders_start(site):
         follow_on_the_full_volume(volume, cluster, SmallVolume.take_inodes, "gyre_follower_log_restarts_total")
 
 
+def full_leader_refuses_producers_until_its_stop_moves_the_leadership(site):
+    with cluster_with_a_small_volume(site) as (volume, controller, cluster):
+        controller.create_topic("orders", [[1, 2]])
+        calls.await_end_offsets(cluster[1], "orders", 1, 0)
+        volume.take_blocks()
+        with cluster[1].client() as client:
+            produce_until_refused(client, "orders")
+        check_equal(controller.partitions["orders", 0]["leader"], 1, "the leader with a full disk")
+        cluster[1].process.terminate()  # Its exit code depends on the room for closing the logs.
+        cluster[1].await_end()
+        cluster.await_leader("orders", 2)
+        cluster.produce("orders", [b"value"])
+
+
 def register(suite):
     suite.add(follower_without_free_blocks_truncates, follower_without_free_inodes_truncates,
-              follower_without_free_inodes_skips_to_the_leaders_start)
+              follower_without_free_inodes_skips_to_the_leaders_start,
+              full_leader_refuses_producers_until_its_stop_moves_the_leadership)
