@@ -159,8 +159,8 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
   // instead of passing them over.
   if (!retired.ok()) retired = wal_->RepeatRetire();
   LOG_IF(WARNING, !retired.ok()) << retired;
-  // Repeats the step of Retire that a full disk may have prevented. The directories go last,
-  // because their names tell the next start that the partitions were deleted and not lost.
+  // Repeats the step of LogDirectory::Retire that a full disk may have prevented. The directories
+  // go last, because their names tell the next start that the partitions were deleted and not lost.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(NamesOf(logs)));
   std::vector<absl::Status> removed(logs.size());
   ParallelFor(logs.size(), thread_count_, [&](size_t i) { removed[i] = logs[i]->RemoveFiles(); });

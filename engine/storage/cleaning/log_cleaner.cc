@@ -220,7 +220,7 @@ bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
     // A truncation may have lowered the cleaned offset just before FinishRound raised it.
     if (was_truncated()) log->set_cleaned_offset(0);
   }
-  // A round that nothing has interrupted waits for a commit, which may take long.
+  // A round that nothing has interrupted probably waits for a marker's commit, which may take long.
   if (absl::IsAborted(result.status()) && log->log_start_offset() == facts.log_start_offset &&
       round.pace(0).ok()) {
     progress.retry_at_ms = clock_.NowMs() + config().backoff_ms;

@@ -5,7 +5,7 @@
 //
 // A guard also holds the lowest sequence that waits, so that no batch of an unknown producer
 // overtakes an earlier batch. A batch that the disk has refused gets a guard for that purpose
-// alone, and can be overtaken once that guard is forgotten.
+// alone, and can be overtaken once that guard is forgotten, or where the sequences wrap around.
 //
 // Threads: one at a time.
 // Owns: about 80 bytes for each guard.  Borrows: the budget, which may be null.

@@ -90,7 +90,9 @@ def full_leader_refuses_producers_until_its_stop_moves_the_leadership(site):
             produce_until_refused(client, "orders")
         check_equal(controller.partitions["orders", 0]["leader"], 1, "the leader with a full disk")
         cluster[1].process.terminate()  # Its exit code depends on the room for closing the logs.
-        cluster[1].await_end()
+        check(cluster[1].await_end() in (0, 1), "the broker has crashed")
+        check(not any(each.get("offline_log_dirs") for each in controller.requests("BrokerHeartbeat")),
+              "the full directory was reported as failed")
         cluster.await_leader("orders", 2)
         cluster.produce("orders", [b"value"])
 
