@@ -285,6 +285,8 @@ void Broker::DismissWaitingMembers() { groups_->DismissWaiting(); }
 
 void Broker::WriteCompletedTransactions() { transactions_->WriteCompletions(); }
 
+void Broker::EndShareRetries() { share_channel_->EndRetries(); }
+
 void Broker::RetryUnmadePartitions() {
   source_->RetryUnmadePartitions();
   groups_->runtime().Reconcile();

@@ -90,6 +90,8 @@ class Broker {
   void DismissWaitingMembers();
   // See TransactionCoordinator::WriteCompletions.
   void WriteCompletedTransactions();
+  // See BrokerShareChannel::EndRetries.
+  void EndShareRetries();
 
   // The server calls these periodically, on a thread that may block.
   void WriteCheckpoints();     // also forgets expired producers and snapshots the metadata

@@ -1,4 +1,5 @@
 """A full disk always has a way out: starts, deletions and retention on small volumes, and a soak."""
+import concurrent.futures
 import contextlib
 import errno
 import itertools
@@ -12,12 +13,15 @@ import calls
 import kafka_wire as wire
 import moving_replicas
 import power_cut
+import raw_clients
+import share_clients
+import share_tail_consumers
 from admin_pages import ask
 from harness import check, check_equal
 from messages import Client
 from volumes import Overlay, Volume, make_ext4
 
-OUT_OF_ORDER_SEQUENCE_NUMBER, KAFKA_STORAGE_ERROR = 45, 56
+COORDINATOR_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE_NUMBER, KAFKA_STORAGE_ERROR = 15, 45, 56
 NOT_LEADER_OR_FOLLOWER = 6  # stands for the storage error in old versions of Fetch
 TOPIC_RESOURCE = 2
 LARGE_BATCH = wire.batch([(None, b"x" * 100_000)])
@@ -294,6 +298,39 @@ def a_new_producers_second_batch_does_not_overtake_its_refused_first(binary, scr
             check_equal([send(1), send(0), send(1)], [OUT_OF_ORDER_SEQUENCE_NUMBER, 0, 0], "the errors with room")
 
 
+def a_transactions_second_batch_does_not_overtake_its_refused_first(binary, scratch):
+    def send(sequence):
+        return producer.produce("t", "x" * 100_000, base_sequence=sequence)["error_code"]
+
+    for protocol in 1, 2:
+        with SmallVolume(scratch, 32) as volume, volume.broker(binary) as server, Client(server.port) as client:
+            calls.create_topic(client, "t")
+            raw_clients.await_transaction_coordinator(client)
+            producer = raw_clients.Producer(client, "p", protocol).start()
+            producer.add_partitions({"t": [0]})
+            volume.take_blocks()
+            produce_until_refused(client, "t")
+            check_equal(send(0), KAFKA_STORAGE_ERROR, "the error of a full disk")
+            volume.give_back()
+            check_equal([send(1), send(0), send(1)], [OUT_OF_ORDER_SEQUENCE_NUMBER, 0, 0], "the errors with room")
+
+
+def a_share_consumer_on_a_full_disk_does_not_hold_the_drain(binary, scratch):
+    with (SmallVolume(scratch, 32) as volume, volume.broker(binary, *share_tail_consumers.FLAGS) as server,
+          Client(server.port) as client, concurrent.futures.ThreadPoolExecutor() as threads):
+        member = share_tail_consumers.first_member(client, 1)
+        share_clients.append(client, "t", 1)
+        check_equal(share_clients.acquired(member.fetch()), {0: 1}, "the delivery")
+        volume.take_blocks()
+        calls.wait_until(lambda: ask(server, "GET", "/health")[0] != 200, "/health to say full")
+        answer = threads.submit(member.acknowledge, (0, 0, share_clients.ACCEPT))
+        calls.wait_until(lambda: "refuses a change" in server.stderr(), "the first attempt")
+        server.stop()
+        [partition] = share_clients.partitions_of(answer.result())
+        check_equal(partition["error_code"], COORDINATOR_NOT_AVAILABLE, "the acknowledgement's error")
+        check("could not be reached before the broker's stop" in server.stderr(), "the log says why")
+
+
 def writes_that_find_no_room_log_one_line_in_ten_seconds(binary, scratch):
     # Without a reserve the writes themselves fail, as they do when another program has just filled the disk.
     with (SmallVolume(scratch, 16) as volume, volume.broker(binary, "--log_min_free_bytes=0") as server,
@@ -456,6 +493,8 @@ ALL = [
     a_small_replay_on_a_full_volume_is_served_at_once,
     a_replay_that_finds_no_room_is_finished_when_a_deletion_makes_room,
     a_new_producers_second_batch_does_not_overtake_its_refused_first,
+    a_transactions_second_batch_does_not_overtake_its_refused_first,
+    a_share_consumer_on_a_full_disk_does_not_hold_the_drain,
     writes_that_find_no_room_log_one_line_in_ten_seconds,
     rolls_that_find_no_room_log_one_line_in_ten_seconds,
     a_stop_without_room_logs_one_line_for_each_log,

@@ -355,6 +355,7 @@ bool BrokerAssembly::TryFinishDrain() {
     broker_->CompleteDelayedFetches();
     broker_->DismissWaitingMembers();
     broker_->WriteCompletedTransactions();
+    broker_->EndShareRetries();
     next_drain_round_ms_ = now_ms + drain_round_ms_;
     drain_round_ms_ = std::min(2 * drain_round_ms_, kMaxDrainRoundMs);
   }

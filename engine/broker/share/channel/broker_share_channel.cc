@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "engine/base/limited_log.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/controller/internal_topics.h"
@@ -58,6 +59,11 @@ void BrokerShareChannel::Call(ShareStateRequest request, ShareStateDone done) {
       PendingCall{std::move(request), std::move(done), options_.clock.NowMs() + kRetryTimeoutMs}));
 }
 
+void BrokerShareChannel::EndRetries() {
+  is_draining_.store(true, std::memory_order_relaxed);
+  pauses_.CompleteEveryOperation();
+}
+
 void BrokerShareChannel::Attempt(CallPtr call) {
   const ShareStateRequest& request = call->request;
   ShareStateDone ended = [this, call = std::move(call)](ShareStateResult result) mutable {
@@ -76,9 +82,13 @@ void BrokerShareChannel::Attempt(CallPtr call) {
 void BrokerShareChannel::OnAttemptEnded(CallPtr call, ShareStateResult result) {
   if (!MayPass(result.error, call->request.key)) return call->done(std::move(result));
   const int64_t pause_ms = call->pause_ms;
-  const bool is_first = pause_ms == kFirstSharePauseMs;
-  if (!is_first && options_.clock.NowMs() + pause_ms > call->deadline_ms) {
-    return GiveUp(*call, std::move(result));
+  if (pause_ms > kFirstSharePauseMs) {
+    if (is_draining_.load(std::memory_order_relaxed)) {
+      return GiveUp(*call, std::move(result), "before the broker's stop");
+    }
+    if (options_.clock.NowMs() + pause_ms > call->deadline_ms) {
+      return GiveUp(*call, std::move(result), absl::StrCat("within ", kRetryTimeoutMs, " ms"));
+    }
   }
   call->pause_ms = std::min(2 * pause_ms, kLongestSharePauseMs);
   retry_count_.fetch_add(1, std::memory_order_relaxed);
@@ -95,7 +105,8 @@ bool BrokerShareChannel::MayPass(ErrorCode error, const SharePartitionKey& key) 
          error == ErrorCode::kNetworkException || error == ErrorCode::kRequestTimedOut;
 }
 
-void BrokerShareChannel::GiveUp(PendingCall& call, ShareStateResult result) {
+void BrokerShareChannel::GiveUp(PendingCall& call, ShareStateResult result,
+                                absl::string_view when) {
   failure_count_.fetch_add(1, std::memory_order_relaxed);
   if (result.message.empty()) {
     result.message =
@@ -103,8 +114,7 @@ void BrokerShareChannel::GiveUp(PendingCall& call, ShareStateResult result) {
         "have leaders, and that their disks have room.";
   }
   GYRE_LOG_EVERY(WARNING, 10) << "the state of " << QuotedForLog(call.request.key.ToString())
-                              << " could not be reached within " << kRetryTimeoutMs
-                              << " ms: " << result.message;
+                              << " could not be reached " << when << ": " << result.message;
   // To the caller, an unknown partition would mean that the topic is gone.
   result.error = ErrorCode::kCoordinatorNotAvailable;
   call.done(std::move(result));

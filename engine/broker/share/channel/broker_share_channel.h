@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/provisioner.h"
@@ -46,6 +47,9 @@ class BrokerShareChannel final : public ShareStateChannel, public MetricCollecto
 
   // Once, before the first call. The coordinator is made later than the channel's first users.
   void Attach(ShareCoordinator& coordinator) { coordinator_ = &coordinator; }
+  // For a drain, which must not wait for a coordinator's recovery: from now on a call that has been
+  // repeated gets one last attempt, at once.
+  void EndRetries();
   // Fails the calls that pause, and repeats none from now on. Precondition: no handler runs.
   void Stop() { pauses_.Shutdown(); }
   void CheckInvariants() const { pauses_.CheckInvariants(); }
@@ -64,12 +68,13 @@ class BrokerShareChannel final : public ShareStateChannel, public MetricCollecto
   void Attempt(CallPtr call);
   void OnAttemptEnded(CallPtr call, ShareStateResult result);
   bool MayPass(ErrorCode error, const SharePartitionKey& key) const;
-  void GiveUp(PendingCall& call, ShareStateResult result);
+  void GiveUp(PendingCall& call, ShareStateResult result, absl::string_view when);
   void MaybeCreateTopic();
 
   const BrokerShareChannelOptions options_;
   ShareCoordinator* coordinator_ = nullptr;
-  // These three publish nothing.
+  // These four publish nothing.
+  std::atomic<bool> is_draining_{false};
   std::atomic<int64_t> next_creation_ms_{INT64_MIN};
   std::atomic<int64_t> retry_count_{0};
   std::atomic<int64_t> failure_count_{0};
