@@ -171,6 +171,7 @@ gyre_cc_library(
         ":deleted_files",
         ":log_facts",
         ":segment_reader",
+        ":transaction_outcomes",
         "//engine/base:clock",
         "//engine/base:limited_log",
         "//engine/base:random",

@@ -43,7 +43,8 @@ struct CompactionResult {
   CompactionFindings findings;
 };
 
-// ABORTED when the log has changed so that the round cannot go on.
+// ABORTED when the log has changed so that the round cannot go on, or as
+// UnreplicatedMarkerError.
 absl::StatusOr<CompactionResult> Compact(PartitionLog& log, const CompactionOptions& options);
 
 }  // namespace gyre

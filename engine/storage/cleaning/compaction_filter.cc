@@ -30,8 +30,7 @@ absl::StatusOr<CompactionFilter::Kind> CompactionFilter::Open(const SegmentReade
   if (outcome == TransactionOutcome::kAborted) return Kind::kAborted;
   // After a restart the last stable offset does not wait for such a marker. An opaque batch would
   // keep all later tombstones, so a later round tries again.
-  if (outcome == TransactionOutcome::kUnreplicated)
-    return absl::AbortedError("a transaction's marker is not committed yet");
+  if (outcome == TransactionOutcome::kUnreplicated) return UnreplicatedMarkerError();
   if (outcome == TransactionOutcome::kOpen || IsLegacyMagic(header.magic())) {
     NoteOpaque(header.base_offset());
     return Kind::kOpaque;

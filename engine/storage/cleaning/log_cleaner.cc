@@ -10,6 +10,7 @@
 #include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/cleaning/log_facts.h"
+#include "engine/storage/cleaning/transaction_outcomes.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -220,9 +221,8 @@ bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
     // A truncation may have lowered the cleaned offset just before FinishRound raised it.
     if (was_truncated()) log->set_cleaned_offset(0);
   }
-  // A round that nothing has interrupted probably waits for a marker's commit, which may take long.
-  if (absl::IsAborted(result.status()) && log->log_start_offset() == facts.log_start_offset &&
-      round.pace(0).ok()) {
+  // The replication may take long.
+  if (result.status() == UnreplicatedMarkerError()) {
     progress.retry_at_ms = clock_.NowMs() + config().backoff_ms;
   }
   MutexLock lock(mutex_);

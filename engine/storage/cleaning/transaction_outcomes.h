@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "engine/record/record_batch.h"
@@ -19,6 +20,11 @@ namespace gyre {
 
 // kUnreplicated: the marker lies beyond the high watermark. kOpen: the log has no marker.
 enum class TransactionOutcome : uint8_t { kCommitted, kAborted, kUnreplicated, kOpen };
+
+// Ends a round of compaction that has met kUnreplicated.
+inline absl::Status UnreplicatedMarkerError() {
+  return absl::AbortedError("a transaction's marker is not replicated yet");
+}
 
 class TransactionOutcomes {
  public:

@@ -56,9 +56,9 @@ bool IsJudged(const AppendRequest& request) {
 // meet.
 void RefuseForNow(AppendRequest* request, const absl::Status& why, ProducerState& producers) {
   Refuse(request, ErrorCode::kKafkaStorageError, std::string(why.message()));
-  if (request->origin == AppendOrigin::kClient && IsJudged(*request)) {
-    producers.AwaitRetry(RecordBatchView(request->header), request->received_at_ms);
-  }
+  if (request->origin != AppendOrigin::kClient) return;
+  const RecordBatchView header(request->header);
+  if (header.has_producer()) producers.AwaitRetry(header, request->received_at_ms);
 }
 
 std::optional<TransactionMarker> MarkerIn(const AppendRequest& request,
