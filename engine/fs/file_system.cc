@@ -64,6 +64,15 @@ class PosixFileLock final : public FileLock {
   const std::string path_;
 };
 
+absl::Status SyncAt(const std::string& directory, int (*sync)(int fd), const char* call_name) {
+  AssertMayBlock("syncs a directory");
+  const int fd = OpenRetrying(directory, O_RDONLY | O_DIRECTORY);
+  if (fd < 0) return FileError("open directory", directory, errno);
+  const int error = sync(fd) == 0 ? 0 : errno;
+  close(fd);
+  return error == 0 ? absl::OkStatus() : FileError(call_name, directory, error);
+}
+
 class PosixFileSystem final : public FileSystem {
  public:
   explicit PosixFileSystem(bool use_cachestat) : probe_(use_cachestat) {}
@@ -123,12 +132,11 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::Status SyncDirectory(const std::string& path) override {
-    AssertMayBlock("syncs a directory");
-    const int fd = OpenRetrying(path, O_RDONLY | O_DIRECTORY);
-    if (fd < 0) return FileError("open directory", path, errno);
-    const int error = fsync(fd) == 0 ? 0 : errno;
-    close(fd);
-    return error == 0 ? absl::OkStatus() : FileError("fsync directory", path, error);
+    return SyncAt(path, fsync, "fsync directory");
+  }
+
+  absl::Status SyncFileSystem(const std::string& path) override {
+    return SyncAt(path, syncfs, "syncfs");
   }
 
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) override {
@@ -222,6 +230,8 @@ absl::Status FileSystem::Allocate(const std::string& path, int64_t) {
 }
 
 absl::Status FileSystem::HideFromOthers(const std::string&) { return absl::OkStatus(); }
+
+absl::Status FileSystem::SyncFileSystem(const std::string&) { return absl::OkStatus(); }
 
 absl::StatusOr<FileStamp> FileSystem::Stamp(const std::string& path) {
   return absl::UnimplementedError(absl::StrCat(path, ": the file system keeps no times"));

@@ -89,6 +89,9 @@ class FileSystem {
   // Takes every permission on `path` from users who are neither its owner nor in its group. Does
   // nothing where files have no permissions.
   virtual absl::Status HideFromOthers(const std::string& path);
+  // Makes all files durable on the file system that holds the directory `path`, also those of other
+  // programs. Does nothing where no other program writes.
+  virtual absl::Status SyncFileSystem(const std::string& path);
   // Whether a buffered write below `path` gets folios as large as the write. A hint.
   virtual bool HasLargeFolios(const std::string& path) { return false; }
 

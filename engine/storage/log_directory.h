@@ -176,6 +176,8 @@ class LogDirectory final : private LogCheckpoints {
   OffsetMap CurrentLogStarts() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   OffsetMap CurrentHighWatermarks() const;
   absl::Status WriteCleanedOffsets() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  // Whether another program may have written the files of `log` without a sync, as cp and mv do.
+  bool MayBeCopied(const PartitionLog& log, const Contents& contents) const;
   void WriteSummaries(const std::vector<LogRef>& logs);
   // Returns `status`. An error makes the next CheckDisk probe the disk.
   absl::Status Watch(absl::Status status);

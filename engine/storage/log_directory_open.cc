@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
@@ -182,8 +183,26 @@ absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accept
   return absl::OkStatus();
 }
 
+bool LogDirectory::MayBeCopied(const PartitionLog& log, const Contents& contents) const {
+  if (contents.moved_here.contains(log.topic_partition())) return true;
+  // After a crash every busy log differs from its summary.
+  if (!directory_.was_clean_stop() || log.matches_summary()) return false;
+  // A stop leaves a few logs without a summary. Kafka and early releases write no summaries.
+  return contents.summaries.empty() ||
+         contents.summaries.contains(log.topic_partition().ToString());
+}
+
 absl::Status LogDirectory::FinishOpen(const Contents& contents) {
-  for (const LogRef& log : All()) {
+  const std::vector<LogRef> logs = All();
+  // The start takes the records below a recovery point for synced.
+  if (absl::c_any_of(logs, [&](const LogRef& log) { return MayBeCopied(*log, contents); })) {
+    LOG(INFO) << "data directory " << directory_.path()
+              << " may have logs that another program wrote; syncing its file system";
+    // The error may be that of any other file there.
+    const absl::Status synced = directory_.file_system().SyncFileSystem(directory_.path());
+    LOG_IF(WARNING, !synced.ok()) << synced.message() << "; check the logs with gyre_log verify";
+  }
+  for (const LogRef& log : logs) {
     if (!HasLackedRoom(*log)) continue;
     MutexLock lock(mutex_);
     waiting_for_room_.insert(log->topic_partition());

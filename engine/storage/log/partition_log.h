@@ -270,6 +270,8 @@ class PartitionLog : public Flushable,
   bool was_recovered() const { return findings_.was_recovered; }
   // True when Open moved bytes that might be records to an ".aside" file.
   bool has_set_aside() const { return findings_.has_set_aside; }
+  // True when Open found the files as the last clean stop left them.
+  bool matches_summary() const { return findings_.matches_summary; }
   // True when Open found no directory at all: the log is offline, and has no topic id.
   bool is_missing() const { return findings_.is_missing; }
 

@@ -68,6 +68,9 @@ class OpenFileCache : public FileSystem {
   absl::Status HideFromOthers(const std::string& path) override {
     return disk_.HideFromOthers(path);
   }
+  absl::Status SyncFileSystem(const std::string& path) override {
+    return disk_.SyncFileSystem(path);
+  }
   bool HasLargeFolios(const std::string& path) override { return disk_.HasLargeFolios(path); }
 
  private:

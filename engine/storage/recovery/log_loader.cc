@@ -67,6 +67,7 @@ absl::Status LogLoader::Restore(const LogSummary& summary, int64_t recovery_poin
     segment->Publish({saved.size_bytes, saved.end_offset, segment->largest_timestamp().timestamp});
     segments.push_back(std::move(segment));
   }
+  findings_.matches_summary = true;
   epochs_.Adopt(summary.epochs);
   segments_.Reset(std::move(segments));
   return absl::OkStatus();

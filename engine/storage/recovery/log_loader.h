@@ -28,6 +28,7 @@ struct LoadFindings {
   bool was_recovered = false;  // the tail was truncated, or an index was rebuilt
   bool has_set_aside = false;  // bytes that might be records went to an ".aside" file
   bool is_missing = false;     // there is no directory at all
+  bool matches_summary = false;
   // The first batch with a producer id among the recovered batches.
   int64_t first_producer_offset = INT64_MAX;
   // The first marker among the batches whose ".txnindex" may be as incomplete as their other
