@@ -185,8 +185,7 @@ Broker::~Broker() {
   for (MetricCollector* collector : Collectors()) metrics_->RemoveCollector(collector);
 }
 
-absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& options) {
-  Random random(options.seed ^ 0x9e3779b97f4a7c15);
+DirectorySetOptions DirectorySetOptionsOf(const BrokerOptions& options) {
   DirectorySetOptions set;
   set.paths = DirectorySet::SplitPaths(options.log_dir);
   set.lost_ids = options.lost_directory_ids;
@@ -194,6 +193,12 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& option
   set.is_essential_a_copy = options.config.cluster.is_member();
   set.directory = options.directory;
   set.directory.node_id = options.config.node_id;
+  return set;
+}
+
+absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& options) {
+  Random random(options.seed ^ 0x9e3779b97f4a7c15);
+  DirectorySetOptions set = DirectorySetOptionsOf(options);
   set.directory.fresh_cluster_id = RandomUuid(random);
   GYRE_ASSIGN_OR_RETURN(
       DirectorySet directories,

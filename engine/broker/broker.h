@@ -65,6 +65,9 @@ class SharePeers;
 class TransactionChannel;
 class TransactionCoordinator;
 
+// Without the ids for new directories.
+DirectorySetOptions DirectorySetOptionsOf(const BrokerOptions& options);
+
 class Broker {
  public:
   // Locks and recovers the data directory. A single node also replays the metadata log and opens

@@ -2,18 +2,26 @@
 import os
 import re
 import shutil
+import tempfile
+from pathlib import Path
 
+import calls
 import kafka_wire as wire
 from admin_pages import AdminGyred, ask
-from harness import check, check_equal
+from full_disks import SmallVolume, alter
+from harness import Gyred, check, check_equal
 from limited import launcher
+from messages import Client
+from startup import refused
+from takeover import serves_on, takeover_socket, wait_for_file
+from volumes import Volume, make_ext4
 
 KAFKA_STORAGE_ERROR = 56
 
 
 def start(binary, directories, *flags):
     return AdminGyred(binary, directories[0],
-                      ["--admin_listener=127.0.0.1:0", "--log_dirs=" + ",".join(directories), *flags])
+                      ["--admin_listener=127.0.0.1:0", "--log_dirs=" + ",".join(map(str, directories)), *flags])
 
 
 def produce(server):
@@ -74,6 +82,81 @@ def a_takeover_reorders_and_adds_disks_and_lowers_the_reserve(binary, scratch):
             expect_offsets_and_stop(new, 1, 1)
 
 
+def a_takeover_with_wrong_directories_leaves_the_broker_serving(binary, scratch):
+    a, b = prepare(binary, os.path.join(scratch, "wrong-disks"))
+    copy = shutil.copytree(b, b + "-copy")
+    os.symlink(b, link := b + "-link")
+    with start(binary, [b, a]) as old:  # The order gives the broker a log of its own.
+        wait_for_file(takeover_socket(a))
+        same = [f"--listeners=PLAINTEXT://127.0.0.1:{old.port}", "--admin_listener=127.0.0.1:0"]
+        for directories, mention in (([a], f"has partitions in {b}, "), ([a, b + "x"], f"has partitions in {b}, "),
+                                     ([a, b, copy], "the same directory.id"), ([a, b, link], "repeats")):
+            serves_on(old, binary, [*same, "--log_dirs=" + ",".join(directories)], mention)
+        check(not os.path.exists(b + "x"), "the misspelt directory was made")
+        expect_offsets_and_stop(old, 1, 1)
+
+
+def a_takeover_takes_out_a_disk_without_partitions(binary, scratch):
+    a, b = prepare(binary, os.path.join(scratch, "spare-disk"))
+    with start(binary, [a, b, b + "-spare"]), start(binary, [a, b], "--takeover") as new:
+        expect_offsets_and_stop(new, 1, 1)
+
+
+def a_broker_whose_socket_found_no_room_is_taken_over_once_there_is_room(binary, scratch):
+    with SmallVolume(scratch, 1) as volume:
+        volume.take_inodes()
+        program, directory = volume.enter(binary), tempfile.mkdtemp(dir=scratch)
+        flag = f"--takeover_socket={volume.path}/sock"
+        with Gyred(program, directory, [flag]) as old:
+            calls.wait_until(lambda: "cannot be taken over" in old.stderr(), "the warning")
+            refused(program, [f"--log_dirs={directory}", f"--listeners=PLAINTEXT://127.0.0.1:{old.port}", flag,
+                              "--takeover"], "listens at .*/sock; see that process's log")
+            volume.give_back()
+            calls.wait_until(lambda: "can be taken over now" in old.stderr(), "the offer")
+            with Gyred(program, directory, [flag, "--takeover"]) as new:
+                check_equal(new.port, old.port, "the port")
+
+
+def a_start_syncs_copied_logs_before_it_acknowledges_records(binary, scratch):
+    def move_partition(volume, a, b):
+        with start(volume.enter(binary), [a, b, volume.path / "data"]) as server:
+            check_equal(server.stop(), 0, "exit code")
+        shutil.move(f"{b}/orders-0", volume.outside("data"))
+        return [a, b]
+
+    def copy_directory(volume, a, b):
+        shutil.copytree(b, volume.outside("data"))
+        return [a]
+
+    for copy in copy_directory, move_partition:
+        home = Path(tempfile.mkdtemp(dir=scratch)).resolve()
+        a, b = prepare(binary, str(home / "disk"))
+        # A start syncs at most the last segment of a log.
+        with start(binary, [a, b]) as server, Client(server.port) as client:
+            calls.succeeded(alter(client, "orders", {"internal.segment.bytes": "100"}))
+            expect_offsets_and_stop(server, 1, 1)
+        make_ext4(home / "image", "64M")
+        with Volume(home / "volume", "-o", "loop,commit=600", home / "image") as volume:
+            others = copy(volume, a, b)
+            with start(volume.enter(binary), [*others, volume.path / "data"]) as server:
+                check_equal(produce(server), [(0, 2)] * 2, "produce")
+                server.kill()
+            shutil.copy(home / "image", home / "cut-image")  # The image lacks all that was not synced.
+        with (Volume(home / "cut-volume", "-o", "loop", home / "cut-image") as volume,
+              start(volume.enter(binary), [*others, volume.path / "data"]) as server):
+            check_equal(produce(server), [(0, 3)] * 2, "produce after the power cut")
+            check_equal(calls.stored_values(server.port, "orders"), {0: ["x"] * 4, 1: ["x"] * 4}, "the records")
+
+
+def only_a_start_with_changed_files_syncs_the_file_system(binary, scratch):
+    a, b = prepare(binary, os.path.join(scratch, "unchanged-disks"))
+    with start(binary, [a, b]) as server:
+        produce(server)
+        server.kill()
+        server.start()
+        check("syncing its file system" not in server.stderr(), server.stderr())
+
+
 def the_limit_of_open_files_stays_below_ulimit(binary, scratch):
     limited = launcher(os.path.join(scratch, "limited-gyred"), binary, "ulimit -n 256")
     with start(limited, [limited + "-data"], "--log_max_open_files=100000",
@@ -87,5 +170,10 @@ ALL = [
     a_lost_disk_is_given_up_by_the_id_that_health_names,
     a_disk_is_copied_then_emptied_and_taken_out,
     a_takeover_reorders_and_adds_disks_and_lowers_the_reserve,
+    a_takeover_with_wrong_directories_leaves_the_broker_serving,
+    a_takeover_takes_out_a_disk_without_partitions,
+    a_broker_whose_socket_found_no_room_is_taken_over_once_there_is_room,
+    a_start_syncs_copied_logs_before_it_acknowledges_records,
+    only_a_start_with_changed_files_syncs_the_file_system,
     the_limit_of_open_files_stays_below_ulimit,
 ]

@@ -13,6 +13,7 @@
 #include "engine/admin/host_names.h"
 #include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/broker.h"
 #include "engine/broker/security/acl/acl_settings.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
 #include "engine/broker/security/tls/tls_settings.h"
@@ -106,17 +107,16 @@ absl::Status CheckPlace(const std::string& path) {
 }
 
 absl::Status CheckData(const BrokerServerOptions& options) {
-  DataDirectoryOptions directory = options.broker.directory;
-  directory.node_id = options.broker.config.node_id;
-  for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
+  const DirectorySetOptions set = DirectorySetOptionsOf(options.broker);
+  for (const std::string& path : set.paths) {
     absl::Status status = CheckPlace(path);
-    if (status.ok()) status = DataDirectory::Check(FileSystem::Real(), path, directory);
+    if (status.ok()) status = DataDirectory::Check(FileSystem::Real(), path, set.directory);
     if (status.ok()) continue;
     if (absl::IsFailedPrecondition(status) || path == MetadataDirectoryOf(options)) return status;
     // The broker can serve without a disk that is missing or fails.
     LOG(WARNING) << status.message();
   }
-  return absl::OkStatus();
+  return DirectorySet::CheckIds(FileSystem::Real(), set);
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -120,18 +121,22 @@ constexpr char kSecondSignal[] =
     "gyred: a second signal: ended without draining and without the clean-stop marker; the next "
     "start recovers the logs\n";
 
-// Returns 0 once a member cannot stay in its cluster.
-int AwaitSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals) {
+// Returns 0 once a member cannot stay in its cluster. A single node repeats `settle_offer` until
+// that returns true.
+int AwaitSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals,
+                absl::FunctionRef<bool()> settle_offer) {
   constexpr int64_t kCheckIntervalMs = 250;
-  if (!server.broker().config().cluster.is_member()) return signals.Wait();
-  while (server.CheckMembership().ok()) {
+  const bool is_member = server.broker().config().cluster.is_member();
+  while (!is_member || server.CheckMembership().ok()) {
+    if (!is_member && settle_offer()) return signals.Wait();
     if (const int signal = signals.WaitFor(kCheckIntervalMs); signal != 0) return signal;
   }
   return 0;
 }
 
-void ServeUntilSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals) {
-  while (const int signal = AwaitSignal(server, signals)) {
+void ServeUntilSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals,
+                      absl::FunctionRef<bool()> settle_offer) {
+  while (const int signal = AwaitSignal(server, signals, settle_offer)) {
     if (signals.Asks(signal)) {
       LOG(INFO) << "signal " << signal << ": draining";
       return;
@@ -275,13 +280,26 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   live_flags.OnServing();
   admin.OnServing(server);
   PrintEndpoints(server);
-  // A successor's commit is as good as a signal.
-  std::unique_ptr<gyre::TakeoverPoint> point = gyre::OfferTakeover(
-      options, server, admin, start->serves_again, [] { kill(getpid(), SIGTERM); });
+  std::unique_ptr<gyre::TakeoverPoint> point;
+  const auto offer = [&]() -> absl::Status {
+    // A successor's commit is as good as a signal.
+    GYRE_ASSIGN_OR_RETURN(point, gyre::OfferTakeover(options, server, admin, start->serves_again,
+                                                     [] { kill(getpid(), SIGTERM); }));
+    return absl::OkStatus();
+  };
+  status = offer();
+  LOG_IF(WARNING, !status.ok()) << "this process cannot be taken over: " << status.message();
   LogIfFailed(manager.Ready());
   if (takeover.has_value()) takeover->Serves();
 
-  ServeUntilSignal(server, signals);
+  // A full disk may have refused the socket's file. Another process's socket is left to that
+  // process.
+  ServeUntilSignal(server, signals, [&] {
+    if (status.ok() || absl::IsAlreadyExists(status)) return true;
+    status = offer();
+    LOG_IF(INFO, status.ok()) << "this process can be taken over now";
+    return false;
+  });
   if (point != nullptr) {
     point->Refuse(
         absl::StrCat("process ", getpid(), " is already stopping; start again when it has ended"));

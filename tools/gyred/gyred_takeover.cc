@@ -13,9 +13,11 @@
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/unique_fd.h"
+#include "engine/broker/broker.h"
 #include "engine/network/socket_server.h"
 #include "engine/process/reexecution.h"
 #include "engine/storage/directory/data_directory.h"
+#include "engine/storage/directory/directory_set.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -78,9 +80,12 @@ absl::Status WithHolder(const BrokerServerOptions& options, absl::Status status)
   if (!absl::IsAlreadyExists(status) || !IsLocked(DataDirectory::LockPathOf(directory))) {
     return status;
   }
-  return absl::AlreadyExistsError(
-      absl::StrCat(status.message(), ". Another process has the data directory ", directory,
-                   ": it starts, serves or ends; --takeover takes over from one that serves"));
+  return absl::AlreadyExistsError(absl::StrCat(
+      status.message(), ". Another process has the data directory ", directory,
+      ": it starts, serves or ends; --takeover takes over from one that serves",
+      options.takeover.wanted
+          ? absl::StrCat(" and listens at ", TakeoverSocketOf(options), "; see that process's log")
+          : ""));
 }
 
 std::string TakeoverSocketOf(const BrokerServerOptions& options) {
@@ -111,6 +116,14 @@ absl::StatusOr<std::optional<Takeover>> BeginTakeover(const BrokerServerOptions&
         ", and nobody would serve if this one gave up meanwhile. It serves on; give a longer "
         "--takeover_timeout_ms, or shorten its drain_timeout_ms (/flags)"));
   }
+  if (const std::optional<std::string> omitted =
+          DirectorySet::FindOmitted(FileSystem::Real(), DirectorySetOptionsOf(options.broker))) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "--takeover: process ", takeover->pid(), " has partitions in ", *omitted,
+        ", which would go offline. It serves on; name that directory in --log_dirs, or stop "
+        "process ",
+        takeover->pid(), " and start without --takeover"));
+  }
   return std::optional<Takeover>(*std::move(takeover));
 }
 
@@ -138,9 +151,10 @@ absl::StatusOr<TakenSockets> SocketsFor(const BrokerServerOptions& options,
   return taken;
 }
 
-std::unique_ptr<TakeoverPoint> OfferTakeover(const BrokerServerOptions& options,
-                                             BrokerServer& server, GyredAdmin& admin,
-                                             bool serves_again, std::function<void()> on_commit) {
+absl::StatusOr<std::unique_ptr<TakeoverPoint>> OfferTakeover(const BrokerServerOptions& options,
+                                                             BrokerServer& server,
+                                                             GyredAdmin& admin, bool serves_again,
+                                                             std::function<void()> on_commit) {
   TakeoverPoint::Options point;
   point.path = TakeoverSocketOf(options);
   point.terms = TermsOf(options);
@@ -163,11 +177,7 @@ std::unique_ptr<TakeoverPoint> OfferTakeover(const BrokerServerOptions& options,
     std::move(pages.begin(), pages.end(), std::back_inserter(sockets));
     return sockets;
   };
-  absl::StatusOr<std::unique_ptr<TakeoverPoint>> opened =
-      TakeoverPoint::Open(std::move(point), Clock::Real());
-  if (opened.ok()) return *std::move(opened);
-  LOG(WARNING) << "this process cannot be taken over: " << opened.status().message();
-  return nullptr;
+  return TakeoverPoint::Open(std::move(point), Clock::Real());
 }
 
 void StandBy(const BrokerServerOptions& options, TakeoverPoint& point, const StopSignals& signals,

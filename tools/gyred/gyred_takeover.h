@@ -41,13 +41,14 @@ absl::StatusOr<TakenSockets> SocketsFor(const BrokerServerOptions& options,
 // told by the data directory's lock: a process that starts or ends cannot be taken over.
 absl::Status WithHolder(const BrokerServerOptions& options, absl::Status status);
 
-// Offers the sockets of both; `on_commit` as TakeoverPoint's. Null, with a line in the
-// log, where that cannot be done: it is no reason not to serve. `serves_again`: a successor
+// Offers the sockets of both; `on_commit` as TakeoverPoint's. An error is no reason not to
+// serve. `serves_again`: a successor
 // has just ended before it served; others are refused for a while, so that one which is
 // started again and again does not interrupt the service as often.
-std::unique_ptr<TakeoverPoint> OfferTakeover(const BrokerServerOptions& options,
-                                             BrokerServer& server, GyredAdmin& admin,
-                                             bool serves_again, std::function<void()> on_commit);
+absl::StatusOr<std::unique_ptr<TakeoverPoint>> OfferTakeover(const BrokerServerOptions& options,
+                                                             BrokerServer& server,
+                                                             GyredAdmin& admin, bool serves_again,
+                                                             std::function<void()> on_commit);
 
 // When all is released: stands by until the successor serves, and returns. If that ends
 // before it does, executes the program again with `arguments`, so that it serves again.

@@ -73,6 +73,8 @@ gyre_cc_library(
     hdrs = ["directory_set.h"],
     deps = [
         ":data_directory",
+        ":foreign_entry",
+        ":topic_partition",
         "//engine/base:status_macros",
         "//engine/base:uuid",
         "//engine/fs:file_system",

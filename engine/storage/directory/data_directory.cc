@@ -175,10 +175,15 @@ absl::Status DataDirectory::CheckStillThere() const {
 
 absl::Status DataDirectory::Check(FileSystem& file_system, const std::string& path,
                                   const DataDirectoryOptions& options) {
-  DataDirectory directory(file_system, path, options);
-  const absl::Status loaded = directory.LoadMeta(options);
-  if (absl::IsNotFound(loaded)) return absl::OkStatus();
-  return Annotate(loaded, absl::StrCat("data directory ", path));
+  const absl::Status status = Inspect(file_system, path, options).status();
+  return absl::IsNotFound(status) ? absl::OkStatus() : status;
+}
+
+absl::StatusOr<std::unique_ptr<const DataDirectory>> DataDirectory::Inspect(
+    FileSystem& file_system, const std::string& path, const DataDirectoryOptions& options) {
+  std::unique_ptr<DataDirectory> directory(new DataDirectory(file_system, path, options));
+  GYRE_RETURN_IF_ERROR(directory->LoadMeta(options), absl::StrCat("data directory ", path));
+  return directory;
 }
 
 absl::Status DataDirectory::CreateMeta(const DataDirectoryOptions& options) {

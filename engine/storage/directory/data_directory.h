@@ -57,6 +57,11 @@ class DataDirectory {
   static absl::Status Check(FileSystem& file_system, const std::string& path,
                             const DataDirectoryOptions& options);
 
+  // The same checks. The result has only its path and ids. NOT_FOUND for a missing or empty
+  // directory.
+  static absl::StatusOr<std::unique_ptr<const DataDirectory>> Inspect(
+      FileSystem& file_system, const std::string& path, const DataDirectoryOptions& options);
+
   // False when the directory at `path` is missing or has no meta.properties.
   static absl::StatusOr<bool> IsFormatted(FileSystem& file_system, const std::string& path);
 

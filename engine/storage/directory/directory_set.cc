@@ -14,6 +14,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/directory/foreign_entry.h"
+#include "engine/storage/directory/topic_partition.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -43,6 +45,48 @@ Roster ReadRoster(const DataDirectory& directory) {
 std::string Normalize(const std::string& path) {
   std::error_code ignored;
   return (std::filesystem::absolute(path, ignored) / "").lexically_normal().parent_path().string();
+}
+
+bool IsSameOrInside(const std::string& inner, const std::string& outer) {
+  std::error_code ignored;
+  return (Normalize(inner) + "/").starts_with(Normalize(outer) + "/") ||
+         std::filesystem::equivalent(inner, outer, ignored);
+}
+
+absl::Status CheckSiblings(const DataDirectory& one, const DataDirectory& other) {
+  // A directory of Kafka before 3.7 has no id until it is opened.
+  const bool is_copy = !one.directory_id().is_zero() && one.directory_id() == other.directory_id();
+  if (!is_copy && one.cluster_id() == other.cluster_id()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("data directories ", one.path(), " and ", other.path(),
+                   is_copy ? " have the same directory.id" : " belong to different clusters",
+                   "; take one of them out of --log_dirs"));
+}
+
+std::vector<std::unique_ptr<const DataDirectory>> InspectAll(FileSystem& file_system,
+                                                             const DirectorySetOptions& options) {
+  std::vector<std::unique_ptr<const DataDirectory>> directories;
+  for (const std::string& path : options.paths) {
+    auto directory = DataDirectory::Inspect(file_system, path, options.directory);
+    if (directory.ok()) directories.push_back(*std::move(directory));
+  }
+  return directories;
+}
+
+// The directories that a roster names, and that are not among `found`.
+Roster AbsentFrom(const auto& found) {
+  Roster absent;
+  for (const auto& directory : found) absent.merge(ReadRoster(*directory));
+  for (const auto& directory : found) absent.erase(directory->directory_id());
+  return absent;
+}
+
+bool HasPartitions(FileSystem& file_system, const std::string& path) {
+  const absl::StatusOr<std::vector<std::string>> names = file_system.List(path);
+  return names.ok() && absl::c_any_of(*names, [&](const std::string& name) {
+           return TopicPartition::Parse(name).has_value() &&
+                  !IsForeignEntry(file_system, absl::StrCat(path, "/", name));
+         });
 }
 
 class Opener {
@@ -85,26 +129,13 @@ class Opener {
       set_.offline.push_back({path, directory.status()});
       return absl::OkStatus();
     }
-    GYRE_RETURN_IF_ERROR(CheckBelongs(**directory));
+    for (const auto& other : set_.online) GYRE_RETURN_IF_ERROR(CheckSiblings(*other, **directory));
     set_.online.push_back(*std::move(directory));
     return absl::OkStatus();
   }
 
-  absl::Status CheckBelongs(const DataDirectory& directory) const {
-    for (const auto& other : set_.online) {
-      const bool is_copy = other->directory_id() == directory.directory_id();
-      if (!is_copy && other->cluster_id() == directory.cluster_id()) continue;
-      return absl::FailedPreconditionError(
-          absl::StrCat("data directories ", other->path(), " and ", directory.path(),
-                       is_copy ? " have the same directory.id" : " belong to different clusters",
-                       "; take one of them out of --log_dirs"));
-    }
-    return absl::OkStatus();
-  }
-
   void FindAbsent() {
-    for (const auto& directory : set_.online) absent_.merge(ReadRoster(*directory));
-    for (const auto& directory : set_.online) absent_.erase(directory->directory_id());
+    absent_ = AbsentFrom(set_.online);
     for (const Uuid& id : options_.lost_ids) set_.has_given_up_directory |= absent_.erase(id) > 0;
   }
 
@@ -182,6 +213,26 @@ absl::StatusOr<DirectorySet> DirectorySet::Open(FileSystem& file_system,
   return Opener(file_system, options, draw_id).Run();
 }
 
+absl::Status DirectorySet::CheckIds(FileSystem& file_system, const DirectorySetOptions& options) {
+  const auto directories = InspectAll(file_system, options);
+  for (size_t i = 0; i < directories.size(); ++i) {
+    for (size_t earlier = 0; earlier < i; ++earlier) {
+      GYRE_RETURN_IF_ERROR(CheckSiblings(*directories[earlier], *directories[i]));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::optional<std::string> DirectorySet::FindOmitted(FileSystem& file_system,
+                                                     const DirectorySetOptions& options) {
+  for (const auto& [id, path] : AbsentFrom(InspectAll(file_system, options))) {
+    if (!absl::c_linear_search(options.lost_ids, id) && HasPartitions(file_system, path)) {
+      return path;
+    }
+  }
+  return std::nullopt;
+}
+
 bool DirectorySet::was_clean_stop() const {
   return absl::c_all_of(online, [](const auto& directory) { return directory->was_clean_stop(); });
 }
@@ -212,8 +263,7 @@ absl::Status DirectorySet::CheckPaths(const std::vector<std::string>& paths) {
   }
   for (const std::string& outer : paths) {
     for (const std::string& inner : paths) {
-      if (&inner == &outer || !(Normalize(inner) + "/").starts_with(Normalize(outer) + "/"))
-        continue;
+      if (&inner == &outer || !IsSameOrInside(inner, outer)) continue;
       return absl::InvalidArgumentError(absl::StrCat(
           "--log_dirs: ", inner, " repeats or lies inside ", outer, "; give separate directories"));
     }
