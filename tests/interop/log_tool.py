@@ -6,6 +6,7 @@
 import argparse
 import itertools
 import os
+import shutil
 import struct
 import subprocess
 import sys
@@ -17,6 +18,7 @@ import backup
 import calls
 import kafka_wire as wire
 import log_tool_wal
+import several_disks
 from clients import CODECS, kcat
 from harness import Gyred, Runner, check, check_equal, run_command
 from installed import kafka_tools
@@ -107,6 +109,18 @@ def gyred_serves_all_whole_batches_after_a_repair(programs, home):
     run(programs, "verify", server.directory, says=["2 offsets have no batch"])
 
 
+def a_partition_that_was_moved_by_hand_is_found_in_the_other_directory(programs, home):
+    a, b = several_disks.prepare(programs.gyred, str(home / "disk"))
+    check("--metadata_dir" not in run(programs, "dump", a, b), "dump does not find the metadata log")
+    copy = shutil.copytree(b, home / "copy")
+    shutil.move(f"{b}/orders-0", a)
+    run(programs, "verify", b, copy, code=1, says=["orders-0: the partition is missing", "name all data directories"])
+    for command in "dump", "verify", "repair":
+        run(programs, command, a, b)
+    os.truncate(f"{a}/orders-0/{FIRST}.log", 0)
+    run(programs, "verify", a, b, code=1, says=["ends at offset 0, but was synced up to 1"])
+
+
 def verify_finds_an_empty_or_lost_metadata_snapshot(programs, home):
     flags = ["--metadata_log_max_record_bytes_between_snapshots=1", "--metadata_max_retention_bytes=1"]
     with Gyred(programs.gyred, f"{home}/data", flags) as server:
@@ -164,6 +178,7 @@ def wrong_arguments_end_with_advice(programs, home):
 
 
 ALL = [dump_prints_the_lines_of_kafka_dump_log, dump_says_why_each_segment_stays,
+       a_partition_that_was_moved_by_hand_is_found_in_the_other_directory,
        verify_finds_an_empty_or_lost_metadata_snapshot,
        gyred_serves_all_whole_batches_after_a_repair, directories_of_kafka_and_earlier_releases_are_sound,
        old_messages_are_found_behind_damage, only_a_terminal_gets_escaped_bytes, wrong_arguments_end_with_advice]

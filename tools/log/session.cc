@@ -27,13 +27,10 @@ void Session::Run(const std::vector<Target>& targets) {
     if (directory.empty() || absl::c_linear_search(data_directories_, directory)) continue;
     data_directories_.push_back(directory);
   }
+  brokers_ = GroupByBroker(file_system_, data_directories_);
   for (const Target& target : targets) {
-    if (options_.command == Command::kDump) {
-      Dump(target);
-    } else if (options_.command == Command::kVerify) {
-      Report(VerifyWal(target));
-      Report(Check(target));
-      if (target.scope == Scope::kDataDirectory) NoteAsideFiles(target.path);
+    if (options_.command != Command::kRepair) {
+      Report(DumpOrVerify(target));
     } else if (target.data_directory.empty()) {
       // Without the data directory there is neither a lock nor a recovery point.
       Report(absl::FailedPreconditionError(
@@ -45,9 +42,47 @@ void Session::Run(const std::vector<Target>& targets) {
     }
   }
   if (options_.command != Command::kRepair) return;
-  for (const std::vector<std::string>& group : GroupByBroker(file_system_, data_directories_)) {
-    Report(RepairBroker(group, targets));
+  for (const std::vector<std::string>& broker : brokers_) Report(RepairBroker(broker, targets));
+}
+
+absl::Status Session::DumpOrVerify(const Target& named) {
+  GYRE_ASSIGN_OR_RETURN(const Target target, FindAgain(named));
+  if (options_.command == Command::kDump) {
+    Dump(target);
+    return absl::OkStatus();
   }
+  Report(VerifyWal(target));
+  Report(Check(target));
+  if (target.scope == Scope::kDataDirectory) NoteAsideFiles(target.path);
+  return absl::OkStatus();
+}
+
+std::vector<std::string> Session::SiblingsOf(const Target& target) const {
+  const auto identity_of = [&](const std::string& directory) {
+    return file_system_.ReadFile(directory + "/meta.properties").value_or("");
+  };
+  for (std::vector<std::string> directories : brokers_) {
+    if (!absl::c_linear_search(directories, target.data_directory)) continue;
+    const std::string own = identity_of(target.data_directory);
+    std::erase_if(directories, [&](const std::string& each) { return identity_of(each) == own; });
+    return directories;
+  }
+  return {};
+}
+
+absl::StatusOr<Target> Session::FindAgain(const Target& target) const {
+  return FindTarget(file_system_, target.path, SiblingsOf(target));
+}
+
+std::string Session::MetadataDirectoryOf(const Target& target) const {
+  if (!options_.metadata_directory.empty()) return options_.metadata_directory;
+  const auto has_log = [&](const std::string& directory) {
+    return file_system_.Exists(absl::StrCat(directory, "/", kMetadataPartition)).value_or(false);
+  };
+  if (has_log(target.data_directory)) return target.data_directory;
+  const std::vector<std::string> siblings = SiblingsOf(target);
+  const auto found = absl::c_find_if(siblings, has_log);
+  return found == siblings.end() ? target.data_directory : *found;
 }
 
 absl::StatusOr<std::unique_ptr<FileLock>> Session::Lock(const std::string& data_directory) {
@@ -67,7 +102,7 @@ absl::Status Session::RepairBroker(const std::vector<std::string>& directories,
     if (target.scope == Scope::kWal) continue;
     if (!absl::c_linear_search(directories, target.data_directory)) continue;
     // The replay may have changed checkpoints and removed directories.
-    const absl::StatusOr<Target> current = FindTarget(file_system_, target.path);
+    const absl::StatusOr<Target> current = FindAgain(target);
     Report(current.ok() ? Check(*current) : current.status());
   }
   // A repaired partition can take its entries now.
@@ -94,9 +129,7 @@ void Session::Dump(const Target& target) {
     return;
   }
   for (const std::string& line : target.damage) Report(absl::DataLossError(line));
-  const std::string& given = options_.metadata_directory;
-  const TopicConfigs configs(file_system_, given.empty() ? target.data_directory : given,
-                             options_.of_flags);
+  const TopicConfigs configs(file_system_, MetadataDirectoryOf(target), options_.of_flags);
   for (const PartitionDirectory& partition : target.partitions) {
     ++partition_count_;
     Report(ListSegments(file_system_, partition, configs, options_.now_ms,

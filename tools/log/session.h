@@ -31,7 +31,7 @@ struct Options {
   int64_t now_ms = 0;
   // For dump.
   Detail detail = Detail::kSegments;
-  std::string metadata_directory;  // empty: the target's data directory
+  std::string metadata_directory;  // empty: a named directory of the target's broker
   TopicConfigOverrides of_flags;
   bool trusts_future_timestamps = false;
 };
@@ -58,6 +58,12 @@ class Session {
   // Repairs the targets that lie in one broker's `directories`.
   absl::Status RepairBroker(const std::vector<std::string>& directories,
                             const std::vector<Target>& targets);
+  absl::Status DumpOrVerify(const Target& named);
+  // The other named data directories of the target's broker, without copies of the target's own.
+  std::vector<std::string> SiblingsOf(const Target& target) const;
+  // `target` as it is now, and with the partitions that were moved between the named directories.
+  absl::StatusOr<Target> FindAgain(const Target& target) const;
+  std::string MetadataDirectoryOf(const Target& target) const;
   void Dump(const Target& target);
   absl::Status DumpFiles(const PartitionDirectory& partition, const std::string& only_file);
   absl::Status Check(const Target& target);
@@ -80,7 +86,8 @@ class Session {
   FileSystem& file_system_;
   Console& console_;
   const Options options_;
-  std::vector<std::string> data_directories_;  // of all targets
+  std::vector<std::string> data_directories_;      // of all targets
+  std::vector<std::vector<std::string>> brokers_;  // the same, grouped
   bool are_targets_complete_ = true;
   Counts counts_;
   int64_t partition_count_ = 0;

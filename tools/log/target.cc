@@ -1,6 +1,7 @@
 #include "tools/log/target.h"
 
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -47,7 +48,8 @@ bool IsDataDirectory(FileSystem& file_system, const std::string& path) {
 class Checkpoints {
  public:
   Checkpoints(FileSystem& file_system, const std::string& directory)
-      : was_closed_(Has(file_system, directory, ".kafka_cleanshutdown")),
+      : directory_(directory),
+        was_closed_(Has(file_system, directory, ".kafka_cleanshutdown")),
         recovery_points_(Read(file_system, directory + "/recovery-point-offset-checkpoint")),
         log_starts_(Read(file_system, directory + "/log-start-offset-checkpoint")),
         dirty_offsets_(Read(file_system, directory + "/cleaner-offset-checkpoint")) {}
@@ -55,11 +57,27 @@ class Checkpoints {
   const std::vector<std::string>& damage() const { return damage_; }
   const OffsetMap& recovery_points() const { return recovery_points_; }
 
+  // As a start does, takes over the offsets of the partitions that were moved here from `sibling`.
+  void AdoptMovedFrom(FileSystem& file_system, const std::string& sibling) {
+    const Checkpoints other(file_system, sibling);
+    for (const auto& [key, offset] : other.recovery_points_) {
+      const std::string name = key.ToString();
+      if (Has(file_system, sibling, name) || !Has(file_system, directory_, name)) continue;
+      if (!recovery_points_.emplace(key, offset).second) continue;
+      if (other.log_starts_.contains(key)) log_starts_.emplace(key, other.log_starts_.at(key));
+      moved_here_.insert(key);
+    }
+  }
+
   PartitionDirectory Describe(const std::string& path) const {
     const TopicPartition key = TopicPartition::Parse(NameOf(path)).value_or(TopicPartition());
     const auto in = [&](const OffsetMap& map) { return map.contains(key) ? map.at(key) : 0; };
-    return {
-        path, NameOf(path), was_closed_, in(recovery_points_), in(log_starts_), in(dirty_offsets_)};
+    return {path,
+            NameOf(path),
+            was_closed_ && !moved_here_.contains(key),
+            in(recovery_points_),
+            in(log_starts_),
+            in(dirty_offsets_)};
   }
 
  private:
@@ -71,15 +89,19 @@ class Checkpoints {
   }
 
   std::vector<std::string> damage_;
+  const std::string directory_;
   const bool was_closed_;
-  const OffsetMap recovery_points_;
-  const OffsetMap log_starts_;
+  OffsetMap recovery_points_;
+  OffsetMap log_starts_;
   const OffsetMap dirty_offsets_;
+  std::set<TopicPartition> moved_here_;
 };
 
 Target WholeDirectory(FileSystem& file_system, const std::string& path,
-                      const std::vector<std::string>& names) {
-  const Checkpoints checkpoints(file_system, path);
+                      const std::vector<std::string>& names,
+                      const std::vector<std::string>& siblings) {
+  Checkpoints checkpoints(file_system, path);
+  for (const std::string& sibling : siblings) checkpoints.AdoptMovedFrom(file_system, sibling);
   Target target = {.path = path, .data_directory = path, .damage = checkpoints.damage()};
   for (const std::string& name : names) {
     const std::string entry = absl::StrCat(path, "/", name);
@@ -93,10 +115,12 @@ Target WholeDirectory(FileSystem& file_system, const std::string& path,
     const std::string name = synced.first.ToString();
     if (synced.second == 0 || absl::c_binary_search(names, name)) continue;
     const auto is_retired = [&](const auto& each) { return IsRetiredNameOf(each, synced.first); };
-    if (absl::c_any_of(names, is_retired)) continue;
-    target.damage.push_back(
-        absl::StrCat(path, "/", name, ": the partition is missing, but was synced up to offset ",
-                     synced.second, "; restore the directory, or create it empty and repair"));
+    const auto has_it = [&](const std::string& sibling) { return Has(file_system, sibling, name); };
+    if (absl::c_any_of(names, is_retired) || absl::c_any_of(siblings, has_it)) continue;
+    target.damage.push_back(absl::StrCat(
+        path, "/", name, ": the partition is missing, but was synced up to offset ", synced.second,
+        "; if it was moved, name all data directories. Else restore it, or create it empty and "
+        "repair"));
   }
   return target;
 }
@@ -155,7 +179,8 @@ std::string WalPathOf(absl::string_view directory) {
   return absl::StrCat(directory, "/", wal::kFileName);
 }
 
-absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& path) {
+absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& path,
+                                  const std::vector<std::string>& siblings) {
   const absl::StatusOr<std::vector<std::string>> names = file_system.List(path);
   if (!names.ok()) {
     GYRE_RETURN_IF_ERROR(file_system.Open(path, OpenMode::kRead).status());
@@ -168,7 +193,9 @@ absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& pa
         " is no file of a log; such a name has 20 digits and ends in .log, .index, .timeindex, "
         ".txnindex, .snapshot or .checkpoint, or is .gyre-wal or wal.*.aside");
   }
-  if (IsDataDirectory(file_system, path)) return WholeDirectory(file_system, path, *names);
+  if (IsDataDirectory(file_system, path)) {
+    return WholeDirectory(file_system, path, *names, siblings);
+  }
   const bool is_partition = IsDataDirectory(file_system, ParentOf(path)) &&
                             TopicPartition::Parse(NameOf(path)).has_value();
   if (is_partition || !SegmentBases(*names).empty()) return OnePartition(file_system, path, "");

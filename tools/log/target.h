@@ -64,8 +64,10 @@ struct Target {
   std::vector<std::string> damage;
 };
 
-// `path` is absolute, and has no slash at its end.
-absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& path);
+// `path` is absolute, and has no slash at its end. `siblings` are the other data directories of the
+// same broker, to and from which an operator may have moved partitions.
+absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& path,
+                                  const std::vector<std::string>& siblings = {});
 
 std::string WalPathOf(absl::string_view directory);
 
