@@ -204,6 +204,22 @@ def a_fetch_that_outlives_its_session_locks_no_record(binary, scratch):
         check_equal(share_clients.acquired(staying.fetch()), {0: 2}, "the second delivery")
 
 
+def a_share_group_with_a_lost_or_outdated_state_is_told_the_remedy(binary, scratch):
+    def change_state(api, **fields):
+        topics = [dict(topic_id=member.topic_id, partitions=[dict(partition=0, **fields)])]
+        calls.succeeded(client.call(api, 0, group_id="g", topics=topics)["results"][0]["partitions"][0])
+
+    with Gyred(binary, os.path.join(scratch, "lost-share"), FLAGS) as server, Client(server.port) as client:
+        member = first_member(client, 1)
+        change_state("DeleteShareGroupState")
+        [partition] = share_clients.partitions_of(member.fetch())
+        check("reset its offsets" in partition["error_message"], f"the fetch got {partition}")
+        check("cannot load its state of t-0: INVALID_REQUEST. The group has no" in server.stderr(), server.stderr())
+        change_state("InitializeShareGroupState", state_epoch=9, start_offset=100)
+        calls.wait_until(lambda: member.poll() and "starts at offset 100 of t-0, which ends at 0" in server.stderr(),
+                         "the warning")
+
+
 def no_sync_is_put_off_while_a_share_consumer_waits(binary, scratch):
     with (Gyred(binary, os.path.join(scratch, "gathered-share"), [*FLAGS, "--log_flush_gather_ms=60000"]) as server,
           Client(server.port) as client):
@@ -219,6 +235,7 @@ ALL = [no_sync_is_put_off_while_a_share_consumer_waits,
        a_share_consumers_backlog_keeps_its_turn_beside_news,
        competing_share_consumers_get_each_record_once,
        a_fetch_that_outlives_its_session_locks_no_record,
+       a_share_group_with_a_lost_or_outdated_state_is_told_the_remedy,
        a_share_consumer_at_the_tail_wakes_no_handler,
        with_pool_dispatch_or_two_directories_handlers_store_a_share_consumers_state,
        after_a_stall_handlers_store_a_share_consumers_state,

@@ -1,6 +1,7 @@
 #include "engine/broker/share/channel/broker_share_channel.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -30,6 +31,7 @@ struct BrokerShareChannel::PendingCall {
   ShareStateDone done;
   int64_t deadline_ms = 0;
   int64_t pause_ms = kFirstSharePauseMs;
+  ShareStateResult failure = {};  // of the latest attempt
 };
 
 class BrokerShareChannel::Pause final : public DelayedOperation {
@@ -39,10 +41,7 @@ class BrokerShareChannel::Pause final : public DelayedOperation {
 
  private:
   bool TryComplete() override { return false; }
-  void OnComplete() override {
-    channel_.MaybeCreateTopic();
-    channel_.Attempt(std::move(call_));
-  }
+  void OnComplete() override { channel_.OnPauseEnded(std::move(call_)); }
   void OnDrop() override {
     std::exchange(call_, nullptr)->done({ErrorCode::kCoordinatorNotAvailable, "The broker stops."});
   }
@@ -81,18 +80,24 @@ void BrokerShareChannel::Attempt(CallPtr call) {
 
 void BrokerShareChannel::OnAttemptEnded(CallPtr call, ShareStateResult result) {
   if (!MayPass(result.error, call->request.key)) return call->done(std::move(result));
+  call->failure = std::move(result);
   const int64_t pause_ms = call->pause_ms;
-  if (pause_ms > kFirstSharePauseMs) {
-    if (is_draining_.load(std::memory_order_relaxed)) {
-      return GiveUp(*call, std::move(result), "before the broker's stop");
-    }
-    if (options_.clock.NowMs() + pause_ms > call->deadline_ms) {
-      return GiveUp(*call, std::move(result), absl::StrCat("within ", kRetryTimeoutMs, " ms"));
-    }
-  }
+  const bool is_over = is_draining_.load(std::memory_order_relaxed) ||
+                       options_.clock.NowMs() + pause_ms > call->deadline_ms;
+  if (is_over && pause_ms > kFirstSharePauseMs) return GiveUp(*call);
   call->pause_ms = std::min(2 * pause_ms, kLongestSharePauseMs);
   retry_count_.fetch_add(1, std::memory_order_relaxed);
   pauses_.TryCompleteElseWatch(MakeRef<Pause>(*this, pause_ms, std::move(call)), {});
+}
+
+void BrokerShareChannel::OnPauseEnded(CallPtr call) {
+  using enum ShareStateRequest::Kind;
+  // The process may have stood still while another broker took over the group. These two calls
+  // would undo what the group has done since.
+  const bool resets_state = call->request.kind == kInitialize || call->request.kind == kDelete;
+  if (resets_state && options_.clock.NowMs() > call->deadline_ms) return GiveUp(*call);
+  MaybeCreateTopic();
+  Attempt(std::move(call));
 }
 
 bool BrokerShareChannel::MayPass(ErrorCode error, const SharePartitionKey& key) const {
@@ -105,14 +110,17 @@ bool BrokerShareChannel::MayPass(ErrorCode error, const SharePartitionKey& key) 
          error == ErrorCode::kNetworkException || error == ErrorCode::kRequestTimedOut;
 }
 
-void BrokerShareChannel::GiveUp(PendingCall& call, ShareStateResult result,
-                                absl::string_view when) {
+void BrokerShareChannel::GiveUp(PendingCall& call) {
+  ShareStateResult& result = call.failure;
   failure_count_.fetch_add(1, std::memory_order_relaxed);
   if (result.message.empty()) {
     result.message =
         "The share coordinator is not available; check that the partitions of __share_group_state "
         "have leaders, and that their disks have room.";
   }
+  const std::string when = is_draining_.load(std::memory_order_relaxed)
+                               ? "before the broker's stop"
+                               : absl::StrCat("within ", kRetryTimeoutMs, " ms");
   GYRE_LOG_EVERY(WARNING, 10) << "the state of " << QuotedForLog(call.request.key.ToString())
                               << " could not be reached " << when << ": " << result.message;
   // To the caller, an unknown partition would mean that the topic is gone.

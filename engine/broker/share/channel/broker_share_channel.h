@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <memory>
 
-#include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/provisioner.h"
@@ -40,7 +39,8 @@ struct BrokerShareChannelOptions {
 
 class BrokerShareChannel final : public ShareStateChannel, public MetricCollector {
  public:
-  // No attempt begins later than this after the call. Kafka's five attempts span the same time.
+  // No attempt begins later than this after the call, if the call initializes or deletes the
+  // state. Other calls may get one later attempt. Kafka's five attempts span the same time.
   static constexpr int64_t kRetryTimeoutMs = 15'000;
 
   explicit BrokerShareChannel(const BrokerShareChannelOptions& options);
@@ -67,8 +67,9 @@ class BrokerShareChannel final : public ShareStateChannel, public MetricCollecto
 
   void Attempt(CallPtr call);
   void OnAttemptEnded(CallPtr call, ShareStateResult result);
+  void OnPauseEnded(CallPtr call);
   bool MayPass(ErrorCode error, const SharePartitionKey& key) const;
-  void GiveUp(PendingCall& call, ShareStateResult result, absl::string_view when);
+  void GiveUp(PendingCall& call);
   void MaybeCreateTopic();
 
   const BrokerShareChannelOptions options_;

@@ -29,6 +29,11 @@ ShareError ToShareError(const ShareStateResult& result) {
   if (code == ErrorCode::kNone || code == ErrorCode::kUnknownTopicOrPartition) {
     return {code, result.message};
   }
+  if (code == ErrorCode::kInvalidRequest) {
+    return {ErrorCode::kUnknownServerError,
+            "The group has no stored state of the partition; close its consumers, and reset its "
+            "offsets with kafka-share-groups.sh."};
+  }
   return {ErrorCode::kUnknownServerError, result.message};
 }
 
@@ -44,6 +49,17 @@ void LogStateFailure(const char* action, absl::string_view group_id, const Parti
   GYRE_LOG_EVERY(WARNING, 10) << "share group " << QuotedForLog(group_id) << " cannot " << action
                               << " its state of " << partition.topic_partition().ToString() << ": "
                               << ErrorCodeName(result.error) << ". " << result.message;
+}
+
+// An unclean election or a lost disk has shortened the log.
+void WarnIfBeyondEnd(absl::string_view group_id, const Partition& partition, int64_t start_offset) {
+  const int64_t end_offset = partition.log().log_end_offset();
+  if (start_offset <= end_offset) return;
+  GYRE_LOG_EVERY(WARNING, 10) << "share group " << QuotedForLog(group_id) << " starts at offset "
+                              << start_offset << " of " << partition.topic_partition().ToString()
+                              << ", which ends at " << end_offset
+                              << "; the group skips new records up to that start, unless you reset "
+                                 "its offsets";
 }
 
 }  // namespace
@@ -106,12 +122,16 @@ void LoadedSharePartition::EndLoad(const ShareStateResult& result, const ShareSt
       stage_ = Stage::kServing;
       records_ = std::make_unique<SharePartition>(stored, Rules());
       context_.counts.CountLoad();
+      WarnIfBeyondEnd(key_.group_id, *partition_, stored.start_offset);
     } else if (error.code == ErrorCode::kCoordinatorNotAvailable) {
       // Java's consumer would give this error to the application, so its fetches stay empty.
       LogStateFailure("load", key_.group_id, *partition_, result);
       stage_ = Stage::kPausing;
       pause_end_ms_ = context_.clock.NowMs() + kPauseAfterStateFailureMs;
     } else {
+      if (error.code == ErrorCode::kUnknownServerError) {
+        LogStateFailure("load", key_.group_id, *partition_, {result.error, error.message});
+      }
       MarkUnloaded(error, effects);
     }
     if (!error.ok()) context_.counts.CountStateFailure();

@@ -133,6 +133,13 @@ TEST_F(ShareCoordinatorTest, ChannelGivesUpInTimeAndAtAStop) {
   EXPECT_EQ(result_.error, kCoordinatorNotAvailable);
 }
 
+TEST_F(ShareCoordinatorTest, ChannelDoesNotInitializeAfterAPauseOfTheProcess) {
+  Begin(Request::Initialize(key_, 1, 0));
+  AdvanceMs(BrokerShareChannel::kRetryTimeoutMs + 1);
+  EXPECT_EQ(result_.error, kCoordinatorNotAvailable);
+  EXPECT_EQ(Ask(Request::Read(key_, 0)).error, kInvalidRequest);
+}
+
 TEST_F(ShareCoordinatorTest, PeersWriteThroughTheSameTable) {
   proto::WriteShareGroupStateRequest write{"g", {{key_.topic_id, {{0, 1, 0, 4}, {1, 1, 0, 4}}}}};
   EXPECT_EQ(Call(write, 1).results.at(0).partitions.at(0).error_code, kNotCoordinator);
