@@ -102,6 +102,7 @@ gyre_cc_library(
         "//engine/fs:file_error",
         "//engine/fs:file_system",
         "//engine/record:batch_builder",
+        "//engine/storage:log_manager",
         "//engine/storage/log:partition_log",
         "//proto:data_messages",
         "//proto:metadata_records",

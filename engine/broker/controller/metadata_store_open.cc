@@ -21,6 +21,7 @@
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/metadata_replayer.h"
 #include "engine/fs/file_error.h"
+#include "engine/storage/log_manager.h"
 #include "glog/logging.h"
 #include "proto/abort_transaction_record.h"
 #include "proto/begin_transaction_record.h"
@@ -79,6 +80,26 @@ bool HasOtherControllers(const MetadataImage& image, int32_t node_id) {
   return false;
 }
 
+// A metadata log from a backup is older than the partitions of the other disks. Those would take a
+// new producer's batches for retries of the earlier producer with that id, and drop them.
+int64_t FirstUnusedProducerId(const LogManager& logs, int64_t recorded_id) {
+  // A client may invent any id, which must not use up the rest.
+  constexpr int64_t kMaxSkippedCount = int64_t{1} << 32;
+  int64_t first_id = recorded_id;
+  for (const LogRef& log : logs.All()) {
+    log->VisitProducers([&](const ProducerMap& producers) {
+      for (const auto& [id, producer] : producers) {
+        if (id >= first_id && id < INT64_MAX && id - recorded_id < kMaxSkippedCount)
+          first_id = id + 1;
+      }
+    });
+  }
+  LOG_IF(INFO, first_id > recorded_id)
+      << "partitions know producer ids that the metadata log has not given out; new ids begin at "
+      << first_id;
+  return first_id;
+}
+
 }  // namespace
 
 absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool is_control) {
@@ -118,9 +139,11 @@ absl::StatusOr<bool> MetadataStore::Replay() {
   }
   removed_topic_ids_ = replayer.removed_topic_ids();
   epoch_ = std::max(replayer.last_epoch(), journal_->log().latest_leader_epoch());
-  MutexLock lock(mutex_);
   // The process before may have given out any id of its last block.
-  next_producer_id_ = image->next_producer_id();
+  const int64_t first_id =
+      FirstUnusedProducerId(options_.replicas->logs(), image->next_producer_id());
+  MutexLock lock(mutex_);
+  next_producer_id_ = first_id;
   tentative_ = std::move(image);
   return in_transaction;
 }
