@@ -65,7 +65,7 @@ class SharePeers;
 class TransactionChannel;
 class TransactionCoordinator;
 
-// Without the ids for new directories.
+// The options for DirectorySet::Open; the caller sets the ids of new directories.
 DirectorySetOptions DirectorySetOptionsOf(const BrokerOptions& options);
 
 class Broker {

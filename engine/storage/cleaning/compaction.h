@@ -43,8 +43,8 @@ struct CompactionResult {
   CompactionFindings findings;
 };
 
-// ABORTED when the log has changed so that the round cannot go on, or as
-// UnreplicatedMarkerError.
+// ABORTED when the log has changed so that the round cannot go on, or when a transaction's marker
+// is not replicated (UnreplicatedMarkerError).
 absl::StatusOr<CompactionResult> Compact(PartitionLog& log, const CompactionOptions& options);
 
 }  // namespace gyre

@@ -221,7 +221,7 @@ bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
     // A truncation may have lowered the cleaned offset just before FinishRound raised it.
     if (was_truncated()) log->set_cleaned_offset(0);
   }
-  // The replication may take long.
+  // The marker's replication may take long, so the next round waits.
   if (result.status() == UnreplicatedMarkerError()) {
     progress.retry_at_ms = clock_.NowMs() + config().backoff_ms;
   }

@@ -21,7 +21,8 @@ namespace gyre {
 // kUnreplicated: the marker lies beyond the high watermark. kOpen: the log has no marker.
 enum class TransactionOutcome : uint8_t { kCommitted, kAborted, kUnreplicated, kOpen };
 
-// Ends a round of compaction that has met kUnreplicated.
+// Ends a round of compaction that has met kUnreplicated. The cleaner compares the whole status,
+// so it must arrive without an annotation.
 inline absl::Status UnreplicatedMarkerError() {
   return absl::AbortedError("a transaction's marker is not replicated yet");
 }

@@ -31,8 +31,9 @@ void ShareGroup::OnLoaded() {
   ReadMetadata();
   for (auto& [id, member] : members()) RestartSession(member);
   noted_.OnLoaded(state(), stored_.epochs());
-  // No epoch fences a deletion, and the channel repeats a call for 15 seconds.
-  constexpr int64_t kLongestCallMs = 20'000;
+  // No epoch fences a deletion, and the channel repeats a call for 15 seconds. The last attempt may
+  // take 10 seconds more.
+  constexpr int64_t kLongestCallMs = 25'000;
   if (std::ranges::any_of(topics(), [](const auto& listed) { return listed.second.is_deleting; })) {
     first_call_ms_ = context_.host.now_ms() + kLongestCallMs;
   }

@@ -47,8 +47,8 @@ class BrokerShareChannel final : public ShareStateChannel, public MetricCollecto
 
   // Once, before the first call. The coordinator is made later than the channel's first users.
   void Attach(ShareCoordinator& coordinator) { coordinator_ = &coordinator; }
-  // For a drain, which must not wait for a coordinator's recovery: from now on a call that has been
-  // repeated gets one last attempt, at once.
+  // For a drain, which must not wait for a coordinator's recovery: a call that pauses gets one last
+  // attempt at once, and a later call gets two attempts.
   void EndRetries();
   // Fails the calls that pause, and repeats none from now on. Precondition: no handler runs.
   void Stop() { pauses_.Shutdown(); }

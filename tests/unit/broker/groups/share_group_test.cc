@@ -281,7 +281,7 @@ TEST_F(ShareMembershipTest, GroupIsDeletedOnlyAfterItsStateAndARepeatResumes) {
   EXPECT_EQ(outcome_.error, kCoordinatorNotAvailable);
   EXPECT_EQ(NewRecords(), "15");
   Load();
-  AdvanceMs(20'000);
+  AdvanceMs(25'000);
   table->DeleteWithState("g", Note());
   AnswerAll();
   EXPECT_EQ(outcome_.error, kNone);
