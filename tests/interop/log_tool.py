@@ -111,14 +111,15 @@ def gyred_serves_all_whole_batches_after_a_repair(programs, home):
 
 def a_partition_that_was_moved_by_hand_is_found_in_the_other_directory(programs, home):
     a, b = several_disks.prepare(programs.gyred, str(home / "disk"))
-    check("--metadata_dir" not in run(programs, "dump", a, b), "dump does not find the metadata log")
+    run(programs, "dump", a, b, says=["orders-0: log start 0, log end 1; cleanup.policy=delete"])
     copy = shutil.copytree(b, home / "copy")
     shutil.move(f"{b}/orders-0", a)
     run(programs, "verify", b, copy, code=1, says=["orders-0: the partition is missing", "name all data directories"])
     for command in "dump", "verify", "repair":
         run(programs, command, a, b)
     os.truncate(f"{a}/orders-0/{FIRST}.log", 0)
-    run(programs, "verify", a, b, code=1, says=["ends at offset 0, but was synced up to 1"])
+    for place in a, f"{a}/orders-0":
+        run(programs, "verify", place, b, code=1, says=["ends at offset 0, but was synced up to 1"])
 
 
 def verify_finds_an_empty_or_lost_metadata_snapshot(programs, home):

@@ -47,27 +47,18 @@ bool IsDataDirectory(FileSystem& file_system, const std::string& path) {
 
 class Checkpoints {
  public:
-  Checkpoints(FileSystem& file_system, const std::string& directory)
+  Checkpoints(FileSystem& file_system, const std::string& directory,
+              const std::vector<std::string>& siblings)
       : directory_(directory),
         was_closed_(Has(file_system, directory, ".kafka_cleanshutdown")),
         recovery_points_(Read(file_system, directory + "/recovery-point-offset-checkpoint")),
         log_starts_(Read(file_system, directory + "/log-start-offset-checkpoint")),
-        dirty_offsets_(Read(file_system, directory + "/cleaner-offset-checkpoint")) {}
+        dirty_offsets_(Read(file_system, directory + "/cleaner-offset-checkpoint")) {
+    for (const std::string& sibling : siblings) AdoptMovedFrom(file_system, sibling);
+  }
 
   const std::vector<std::string>& damage() const { return damage_; }
   const OffsetMap& recovery_points() const { return recovery_points_; }
-
-  // As a start does, takes over the offsets of the partitions that were moved here from `sibling`.
-  void AdoptMovedFrom(FileSystem& file_system, const std::string& sibling) {
-    const Checkpoints other(file_system, sibling);
-    for (const auto& [key, offset] : other.recovery_points_) {
-      const std::string name = key.ToString();
-      if (Has(file_system, sibling, name) || !Has(file_system, directory_, name)) continue;
-      if (!recovery_points_.emplace(key, offset).second) continue;
-      if (other.log_starts_.contains(key)) log_starts_.emplace(key, other.log_starts_.at(key));
-      moved_here_.insert(key);
-    }
-  }
 
   PartitionDirectory Describe(const std::string& path) const {
     const TopicPartition key = TopicPartition::Parse(NameOf(path)).value_or(TopicPartition());
@@ -81,6 +72,18 @@ class Checkpoints {
   }
 
  private:
+  // As a start does, takes over the offsets of the partitions that were moved here from `sibling`.
+  void AdoptMovedFrom(FileSystem& file_system, const std::string& sibling) {
+    const Checkpoints other(file_system, sibling, {});
+    for (const auto& [key, offset] : other.recovery_points_) {
+      const std::string name = key.ToString();
+      if (Has(file_system, sibling, name) || !Has(file_system, directory_, name)) continue;
+      if (!recovery_points_.emplace(key, offset).second) continue;
+      if (other.log_starts_.contains(key)) log_starts_.emplace(key, other.log_starts_.at(key));
+      moved_here_.insert(key);
+    }
+  }
+
   OffsetMap Read(FileSystem& file_system, const std::string& path) {
     absl::StatusOr<OffsetMap> offsets = ReadOffsetCheckpoint(file_system, path);
     if (offsets.ok()) return *std::move(offsets);
@@ -100,8 +103,7 @@ class Checkpoints {
 Target WholeDirectory(FileSystem& file_system, const std::string& path,
                       const std::vector<std::string>& names,
                       const std::vector<std::string>& siblings) {
-  Checkpoints checkpoints(file_system, path);
-  for (const std::string& sibling : siblings) checkpoints.AdoptMovedFrom(file_system, sibling);
+  const Checkpoints checkpoints(file_system, path, siblings);
   Target target = {.path = path, .data_directory = path, .damage = checkpoints.damage()};
   for (const std::string& name : names) {
     const std::string entry = absl::StrCat(path, "/", name);
@@ -125,8 +127,8 @@ Target WholeDirectory(FileSystem& file_system, const std::string& path,
   return target;
 }
 
-Target OnePartition(FileSystem& file_system, const std::string& path,
-                    const std::string& file_name) {
+Target OnePartition(FileSystem& file_system, const std::string& path, const std::string& file_name,
+                    const std::vector<std::string>& siblings) {
   const std::string parent = ParentOf(path);
   Target target = {.path = file_name.empty() ? path : absl::StrCat(path, "/", file_name),
                    .scope = file_name.empty() ? Scope::kPartition : Scope::kFile,
@@ -134,7 +136,7 @@ Target OnePartition(FileSystem& file_system, const std::string& path,
                    .file_name = file_name};
   if (!IsDataDirectory(file_system, parent)) return target;
   target.data_directory = parent;
-  target.partitions = {Checkpoints(file_system, parent).Describe(path)};
+  target.partitions = {Checkpoints(file_system, parent, siblings).Describe(path)};
   return target;
 }
 
@@ -186,7 +188,7 @@ absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& pa
     GYRE_RETURN_IF_ERROR(file_system.Open(path, OpenMode::kRead).status());
     if (NameOf(path) == wal::kFileName) return OneWal(file_system, path);
     if (FileName::Parse(NameOf(path)).kind != FileKind::kOther) {
-      return OnePartition(file_system, ParentOf(path), NameOf(path));
+      return OnePartition(file_system, ParentOf(path), NameOf(path), siblings);
     }
     return absl::InvalidArgumentError(
         path +
@@ -198,7 +200,8 @@ absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& pa
   }
   const bool is_partition = IsDataDirectory(file_system, ParentOf(path)) &&
                             TopicPartition::Parse(NameOf(path)).has_value();
-  if (is_partition || !SegmentBases(*names).empty()) return OnePartition(file_system, path, "");
+  if (is_partition || !SegmentBases(*names).empty())
+    return OnePartition(file_system, path, "", siblings);
   return absl::InvalidArgumentError(path +
                                     " holds neither meta.properties nor a segment; name a "
                                     "directory of --log_dirs, a partition or a file");
