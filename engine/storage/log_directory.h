@@ -65,12 +65,14 @@ class LogDirectory final : private LogCheckpoints {
   // For work on many logs that mostly waits for syncs, and needs little memory.
   ThreadRange SyncThreads() const ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // --- The start: Scan, then OpenLog for each partition on any thread, then ReplayWal and
-  // FinishOpen.
+  // --- The start: Scan, then OpenLog for each partition on any thread, then SyncUnlessUnchanged,
+  // ReplayWal and FinishOpen.
 
   // Also finishes interrupted deletions.
   absl::StatusOr<Contents> Scan();
   absl::Status OpenLog(const TopicPartition& topic_partition, const Contents& contents);
+  // The logs take their records below a recovery point for synced, but cp and mv do not sync.
+  void SyncUnlessUnchanged(const Contents& contents);
   // Completes the logs, and starts the write-ahead log. `all` are the logs of every directory.
   absl::Status ReplayWal(const std::vector<LogRef>& all, bool accepts_damage);
   absl::Status FinishOpen(const Contents& contents);
@@ -176,8 +178,6 @@ class LogDirectory final : private LogCheckpoints {
   OffsetMap CurrentLogStarts() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   OffsetMap CurrentHighWatermarks() const;
   absl::Status WriteCleanedOffsets() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
-  // Whether another program may have written the files of `log` without a sync, as cp and mv do.
-  bool MayBeCopied(const PartitionLog& log, const Contents& contents) const;
   void WriteSummaries(const std::vector<LogRef>& logs);
   // Returns `status`. An error makes the next CheckDisk probe the disk.
   absl::Status Watch(absl::Status status);

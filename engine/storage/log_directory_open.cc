@@ -22,10 +22,9 @@
 namespace gyre {
 namespace {
 
-// A damaged checkpoint costs a longer recovery, nothing else.
-OffsetMap TakeOrWarn(absl::StatusOr<OffsetMap> offsets) {
+OffsetMap TakeOrWarn(absl::StatusOr<OffsetMap> offsets, absl::string_view effect = "") {
   if (offsets.ok()) return *std::move(offsets);
-  LOG(WARNING) << offsets.status() << "; doing without it";
+  LOG(WARNING) << offsets.status() << "; doing without it" << effect;
   return {};
 }
 
@@ -62,7 +61,9 @@ absl::StatusOr<LogDirectory::Contents> LogDirectory::Scan() {
   GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system.List(directory_.path()));
   Contents contents;
   contents.recovery_points = TakeOrWarn(directory_.ReadRecoveryPoints());
-  contents.log_starts = TakeOrWarn(directory_.ReadLogStartOffsets());
+  contents.log_starts =
+      TakeOrWarn(directory_.ReadLogStartOffsets(),
+                 ", so deleted records may be served again; repeat DeleteRecords");
   contents.cleaned_offsets = TakeOrWarn(directory_.ReadCleanedOffsets());
   contents.high_watermarks = TakeOrWarn(directory_.ReadHighWatermarks());
   contents.summaries =
@@ -160,6 +161,22 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
   return absl::OkStatus();
 }
 
+void LogDirectory::SyncUnlessUnchanged(const Contents& contents) {
+  const auto is_unchanged = [&](const LogRef& log) {
+    if (log->matches_summary()) return true;
+    // A stop writes no summary of a log that still has files to remove.
+    const TopicPartition& partition = log->topic_partition();
+    return !contents.summaries.empty() && !contents.summaries.contains(partition.ToString()) &&
+           contents.recovery_points.contains(partition) && !contents.moved_here.contains(partition);
+  };
+  if (directory_.was_clean_stop() && absl::c_all_of(All(), is_unchanged)) return;
+  LOG(INFO) << "data directory " << directory_.path()
+            << " is not as a clean stop left it; syncing its file system";
+  // The error may be that of any other file there.
+  const absl::Status synced = directory_.file_system().SyncFileSystem(directory_.path());
+  LOG_IF(WARNING, !synced.ok()) << synced.message() << "; check the logs with gyre_log verify";
+}
+
 absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accepts_damage) {
   std::vector<LogRef> own_first = All();
   own_first.insert(own_first.end(), all.begin(), all.end());
@@ -183,29 +200,17 @@ absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accept
   return absl::OkStatus();
 }
 
-bool LogDirectory::MayBeCopied(const PartitionLog& log, const Contents& contents) const {
-  if (contents.moved_here.contains(log.topic_partition())) return true;
-  // After a crash every busy log differs from its summary.
-  if (!directory_.was_clean_stop() || log.matches_summary()) return false;
-  // A stop leaves a few logs without a summary. Kafka and early releases write no summaries.
-  return contents.summaries.empty() ||
-         contents.summaries.contains(log.topic_partition().ToString());
-}
-
 absl::Status LogDirectory::FinishOpen(const Contents& contents) {
-  const std::vector<LogRef> logs = All();
-  // The start takes the records below a recovery point for synced.
-  if (absl::c_any_of(logs, [&](const LogRef& log) { return MayBeCopied(*log, contents); })) {
-    LOG(INFO) << "data directory " << directory_.path()
-              << " may have logs that another program wrote; syncing its file system";
-    // The error may be that of any other file there.
-    const absl::Status synced = directory_.file_system().SyncFileSystem(directory_.path());
-    LOG_IF(WARNING, !synced.ok()) << synced.message() << "; check the logs with gyre_log verify";
-  }
-  for (const LogRef& log : logs) {
+  for (const LogRef& log : All()) {
     if (!HasLackedRoom(*log)) continue;
     MutexLock lock(mutex_);
     waiting_for_room_.insert(log->topic_partition());
+  }
+  if (!contents.moved_here.empty()) {
+    // A moved log that failed to open has its start only in the other directory's checkpoint.
+    MutexLock lock(checkpoint_mutex_);
+    log_starts_ = contents.log_starts;
+    are_log_starts_uncertain_ = true;
   }
   // A checkpointed start beyond a log's end would hide new records after the next crash.
   GYRE_RETURN_IF_ERROR(WriteLogStarts());

@@ -119,6 +119,9 @@ absl::Status LogManager::OpenAll() {
     }
   }
   OpenLogs(contents);
+  for (size_t i = 0; i < directories_.size(); ++i) {
+    if (directories_[i]->failure().ok()) directories_[i]->SyncUnlessUnchanged(contents[i]);
+  }
   const std::vector<LogRef> all = All();
   // The other half of each ballast is left for the records of the start and for deletions.
   std::vector<Ballast::Permit> permits;

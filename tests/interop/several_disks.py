@@ -17,6 +17,7 @@ from takeover import serves_on, takeover_socket, wait_for_file
 from volumes import Volume, make_ext4
 
 KAFKA_STORAGE_ERROR = 56
+SYNC_LINE = "is not as a clean stop left it; syncing its file system"
 
 
 def start(binary, directories, *flags):
@@ -90,16 +91,22 @@ def a_takeover_with_wrong_directories_leaves_the_broker_serving(binary, scratch)
         wait_for_file(takeover_socket(a))
         same = [f"--listeners=PLAINTEXT://127.0.0.1:{old.port}", "--admin_listener=127.0.0.1:0"]
         for directories, mention in (([a], f"has partitions in {b}, "), ([a, b + "x"], f"has partitions in {b}, "),
+                                     ([a, copy], f"has partitions in {b}, "),
                                      ([a, b, copy], "the same directory.id"), ([a, b, link], "repeats")):
             serves_on(old, binary, [*same, "--log_dirs=" + ",".join(directories)], mention)
         check(not os.path.exists(b + "x"), "the misspelt directory was made")
         expect_offsets_and_stop(old, 1, 1)
 
 
-def a_takeover_takes_out_a_disk_without_partitions(binary, scratch):
+def a_takeover_takes_out_a_disk_without_partitions_and_keeps_an_offline_disk(binary, scratch):
     a, b = prepare(binary, os.path.join(scratch, "spare-disk"))
-    with start(binary, [a, b, b + "-spare"]), start(binary, [a, b], "--takeover") as new:
-        expect_offsets_and_stop(new, 1, 1)
+    Path(b, "meta.properties").write_text("damaged")
+    for old_directories, new_directories in ([a, b, b + "-spare"], [a, b]), ([a, b], [a]):
+        with start(binary, old_directories):
+            wait_for_file(takeover_socket(a))
+            with start(binary, new_directories, "--takeover") as new:
+                check_equal([error for error, _ in produce(new)], [KAFKA_STORAGE_ERROR, 0], "produce")
+                check_equal(new.stop(), 0, "exit code")
 
 
 def a_broker_whose_socket_found_no_room_is_taken_over_once_there_is_room(binary, scratch):
@@ -128,7 +135,15 @@ def a_start_syncs_copied_logs_before_it_acknowledges_records(binary, scratch):
         shutil.copytree(b, volume.outside("data"))
         return [a]
 
-    for copy in copy_directory, move_partition:
+    def copy_directory_after_a_kill(volume, a, b):
+        with start(binary, [a, b]) as server:
+            server.kill()
+        return copy_directory(volume, a, b)
+
+    def move_partition_and_drop_its_directory(volume, a, b):
+        return move_partition(volume, a, b)[:1]
+
+    for copy in move_partition, move_partition_and_drop_its_directory, copy_directory, copy_directory_after_a_kill:
         home = Path(tempfile.mkdtemp(dir=scratch)).resolve()
         a, b = prepare(binary, str(home / "disk"))
         # A start syncs at most the last segment of a log.
@@ -140,6 +155,7 @@ def a_start_syncs_copied_logs_before_it_acknowledges_records(binary, scratch):
             others = copy(volume, a, b)
             with start(volume.enter(binary), [*others, volume.path / "data"]) as server:
                 check_equal(produce(server), [(0, 2)] * 2, "produce")
+                check(f"{volume.path}/data {SYNC_LINE}" in server.stderr(), server.stderr())
                 server.kill()
             shutil.copy(home / "image", home / "cut-image")  # The image lacks all that was not synced.
         with (Volume(home / "cut-volume", "-o", "loop", home / "cut-image") as volume,
@@ -148,13 +164,61 @@ def a_start_syncs_copied_logs_before_it_acknowledges_records(binary, scratch):
             check_equal(calls.stored_values(server.port, "orders"), {0: ["x"] * 4, 1: ["x"] * 4}, "the records")
 
 
-def only_a_start_with_changed_files_syncs_the_file_system(binary, scratch):
+def a_start_after_a_clean_stop_does_not_sync_the_file_system(binary, scratch):
     a, b = prepare(binary, os.path.join(scratch, "unchanged-disks"))
     with start(binary, [a, b]) as server:
+        check(SYNC_LINE not in server.stderr(), server.stderr())
+
+
+def a_disk_that_was_given_up_does_not_serve_in_the_place_of_its_replacement(binary, scratch):
+    a, b = prepare(binary, os.path.join(scratch, "returning-disk"))
+    old_id = re.search("directory.id=(.*)", Path(b, "meta.properties").read_text()).group(1)
+    os.rename(b, b + "-old")
+    with start(binary, [a, b], f"--log_dirs_lost={old_id}") as server:
         produce(server)
-        server.kill()
-        server.start()
-        check("syncing its file system" not in server.stderr(), server.stderr())
+        expect_offsets_and_stop(server, 1, 2)
+    os.rename(b, b + "-new")
+    os.rename(b + "-old", b)
+    with start(binary, [a, b]) as server:
+        check_equal(produce(server), [(KAFKA_STORAGE_ERROR, -1), (0, 3)], "produce")
+        check("is not the directory that was here" in ask(server, "GET", "/health")[1], "/health does not say why")
+        check_equal(server.stop(), 0, "exit code")
+    with start(binary, [a, b + "-new", b]) as server:
+        expect_offsets_and_stop(server, 2, 4)
+
+
+def a_moved_partition_keeps_its_start_while_it_is_offline(binary, scratch):
+    a, b = prepare(binary, os.path.join(scratch, "moved-start"))
+    with start(binary, [a, b]) as server, Client(server.port) as client:
+        produce(server)
+        calls.delete_records(client, "orders", 1)
+        check_equal(server.stop(), 0, "exit code")
+    segment = Path(shutil.move(f"{b}/orders-0", a), "0" * 20 + ".log")
+    records = segment.read_bytes()
+    segment.write_bytes(b"")
+    with start(binary, [a, b]) as server:
+        check_equal(produce(server)[0][0], KAFKA_STORAGE_ERROR, "produce")
+        server.stop()
+    segment.write_bytes(records)
+    with start(binary, [a, b]) as server, Client(server.port) as client:
+        check_equal(client.list_offset("orders", 0, -2)[2], 1, "the log's start")
+
+
+def a_restored_metadata_log_gives_out_no_producer_id_that_a_partition_knows(binary, scratch):
+    def produce_as(new_id):
+        with start(binary, [a, b]) as server, Client(server.port) as client:
+            batch = wire.batch([(None, b"x")], producer_id=new_id(client), producer_epoch=0, base_sequence=0)
+            answer = client.produce("orders", 0, batch)
+            check_equal(server.stop(), 0, "exit code")
+            return answer
+
+    a, b = prepare(binary, os.path.join(scratch, "restored-metadata"))
+    shutil.copytree(a, a + "-backup")
+    check_equal(produce_as(calls.new_producer_id), (0, 1), "the earlier producer's record")
+    check_equal(produce_as(lambda _: (1 << 63) - 2), (0, 2), "the record of an invented id")
+    shutil.rmtree(a)
+    os.rename(a + "-backup", a)
+    check_equal(produce_as(calls.new_producer_id), (0, 3), "the new producer's record")
 
 
 def the_limit_of_open_files_stays_below_ulimit(binary, scratch):
@@ -171,9 +235,12 @@ ALL = [
     a_disk_is_copied_then_emptied_and_taken_out,
     a_takeover_reorders_and_adds_disks_and_lowers_the_reserve,
     a_takeover_with_wrong_directories_leaves_the_broker_serving,
-    a_takeover_takes_out_a_disk_without_partitions,
+    a_takeover_takes_out_a_disk_without_partitions_and_keeps_an_offline_disk,
     a_broker_whose_socket_found_no_room_is_taken_over_once_there_is_room,
     a_start_syncs_copied_logs_before_it_acknowledges_records,
-    only_a_start_with_changed_files_syncs_the_file_system,
+    a_start_after_a_clean_stop_does_not_sync_the_file_system,
+    a_disk_that_was_given_up_does_not_serve_in_the_place_of_its_replacement,
+    a_moved_partition_keeps_its_start_while_it_is_offline,
+    a_restored_metadata_log_gives_out_no_producer_id_that_a_partition_knows,
     the_limit_of_open_files_stays_below_ulimit,
 ]

@@ -126,9 +126,14 @@ constexpr char kSecondSignal[] =
 int AwaitSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals,
                 absl::FunctionRef<bool()> settle_offer) {
   constexpr int64_t kCheckIntervalMs = 250;
-  const bool is_member = server.broker().config().cluster.is_member();
-  while (!is_member || server.CheckMembership().ok()) {
-    if (!is_member && settle_offer()) return signals.Wait();
+  constexpr int64_t kOfferIntervalMs = 1'000;
+  if (!server.broker().config().cluster.is_member()) {
+    while (!settle_offer()) {
+      if (const int signal = signals.WaitFor(kOfferIntervalMs); signal != 0) return signal;
+    }
+    return signals.Wait();
+  }
+  while (server.CheckMembership().ok()) {
     if (const int signal = signals.WaitFor(kCheckIntervalMs); signal != 0) return signal;
   }
   return 0;

@@ -116,10 +116,11 @@ absl::StatusOr<std::optional<Takeover>> BeginTakeover(const BrokerServerOptions&
         ", and nobody would serve if this one gave up meanwhile. It serves on; give a longer "
         "--takeover_timeout_ms, or shorten its drain_timeout_ms (/flags)"));
   }
-  if (const std::optional<std::string> omitted =
-          DirectorySet::FindOmitted(FileSystem::Real(), DirectorySetOptionsOf(options.broker))) {
+  for (const std::string& omitted :
+       DirectorySet::FindOmitted(FileSystem::Real(), DirectorySetOptionsOf(options.broker))) {
+    if (!IsLocked(DataDirectory::LockPathOf(omitted))) continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        "--takeover: process ", takeover->pid(), " has partitions in ", *omitted,
+        "--takeover: process ", takeover->pid(), " has partitions in ", omitted,
         ", which would go offline. It serves on; name that directory in --log_dirs, or stop "
         "process ",
         takeover->pid(), " and start without --takeover"));

@@ -41,10 +41,9 @@ absl::StatusOr<TakenSockets> SocketsFor(const BrokerServerOptions& options,
 // told by the data directory's lock: a process that starts or ends cannot be taken over.
 absl::Status WithHolder(const BrokerServerOptions& options, absl::Status status);
 
-// Offers the sockets of both; `on_commit` as TakeoverPoint's. An error is no reason not to
-// serve. `serves_again`: a successor
-// has just ended before it served; others are refused for a while, so that one which is
-// started again and again does not interrupt the service as often.
+// Offers the sockets of both; `on_commit` as TakeoverPoint's. An error is no reason not to serve.
+// `serves_again`: a successor has just ended before it served; others are refused for a while, so
+// that one which is started again and again does not interrupt the service as often.
 absl::StatusOr<std::unique_ptr<TakeoverPoint>> OfferTakeover(const BrokerServerOptions& options,
                                                              BrokerServer& server,
                                                              GyredAdmin& admin, bool serves_again,

@@ -219,8 +219,7 @@ absl::Status DataDirectory::LoadMeta(const DataDirectoryOptions& options) {
   const Properties properties = ParseProperties(*text);
   int version = -1;
   if (!absl::SimpleAtoi(Get(properties, "version"), &version) || version < 0) {
-    return absl::DataLossError(
-        "meta.properties has no version; restore it from a backup or from another directory");
+    return absl::DataLossError("meta.properties has no version; restore it from a backup");
   }
   if (version > kMetaVersion) {
     return absl::FailedPreconditionError(absl::StrCat("meta.properties has version ", version,

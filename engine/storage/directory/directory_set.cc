@@ -73,12 +73,10 @@ std::vector<std::unique_ptr<const DataDirectory>> InspectAll(FileSystem& file_sy
   return directories;
 }
 
-// The directories that a roster names, and that are not among `found`.
-Roster AbsentFrom(const auto& found) {
-  Roster absent;
-  for (const auto& directory : found) absent.merge(ReadRoster(*directory));
-  for (const auto& directory : found) absent.erase(directory->directory_id());
-  return absent;
+Roster MergeRosters(const auto& directories) {
+  Roster merged;
+  for (const auto& directory : directories) merged.merge(ReadRoster(*directory));
+  return merged;
 }
 
 bool HasPartitions(FileSystem& file_system, const std::string& path) {
@@ -106,6 +104,7 @@ class Opener {
     }
     FindAbsent();
     GYRE_RETURN_IF_ERROR(PutEssentialFirst());
+    RefuseReplacedDirectories();
     const bool is_first_start = set_.online.empty();
     for (const std::string& path : blank) {
       GYRE_RETURN_IF_ERROR(AddBlank(path));
@@ -135,7 +134,8 @@ class Opener {
   }
 
   void FindAbsent() {
-    absent_ = AbsentFrom(set_.online);
+    absent_ = MergeRosters(set_.online);
+    for (const auto& directory : set_.online) absent_.erase(directory->directory_id());
     for (const Uuid& id : options_.lost_ids) set_.has_given_up_directory |= absent_.erase(id) > 0;
   }
 
@@ -159,6 +159,30 @@ class Opener {
                      options_.is_essential_a_copy
                          ? ", or give up its records with --log_dirs_lost=" + id.ToString()
                          : ""));
+  }
+
+  // A disk that was given up may come back in the place of its replacement, as after a late mount.
+  // Its partitions would pass for partitions that an operator has moved.
+  void RefuseReplacedDirectories() {
+    if (set_.online.empty()) return;
+    const Roster current = ReadRoster(*set_.online.front());
+    std::erase_if(set_.online, [&](const std::unique_ptr<DataDirectory>& directory) {
+      // A directory without a roster comes from Kafka's tools, and is the newer one.
+      if (current.contains(directory->directory_id()) || ReadRoster(*directory).empty())
+        return false;
+      const auto replacement = absl::c_find_if(current, [&](const auto& entry) {
+        return absent_.contains(entry.first) && entry.second == Normalize(directory->path());
+      });
+      if (replacement == current.end()) return false;
+      set_.offline.push_back(
+          {directory->path(),
+           absl::NotFoundError(absl::StrCat(
+               "data directory ", directory->path(),
+               ": is not the directory that was here at the last start; mount the right disk "
+               "and restart, or serve this one with --log_dirs_lost=",
+               replacement->first.ToString()))});
+      return true;
+    });
   }
 
   absl::Status AddBlank(const std::string& path) {
@@ -223,14 +247,18 @@ absl::Status DirectorySet::CheckIds(FileSystem& file_system, const DirectorySetO
   return absl::OkStatus();
 }
 
-std::optional<std::string> DirectorySet::FindOmitted(FileSystem& file_system,
-                                                     const DirectorySetOptions& options) {
-  for (const auto& [id, path] : AbsentFrom(InspectAll(file_system, options))) {
-    if (!absl::c_linear_search(options.lost_ids, id) && HasPartitions(file_system, path)) {
-      return path;
+std::vector<std::string> DirectorySet::FindOmitted(FileSystem& file_system,
+                                                   const DirectorySetOptions& options) {
+  std::vector<std::string> omitted;
+  for (const auto& entry : MergeRosters(InspectAll(file_system, options))) {
+    const auto is_it = [&](const std::string& path) { return IsSameOrInside(path, entry.second); };
+    if (absl::c_none_of(options.paths, is_it) &&
+        !absl::c_linear_search(options.lost_ids, entry.first) &&
+        HasPartitions(file_system, entry.second)) {
+      omitted.push_back(entry.second);
     }
   }
-  return std::nullopt;
+  return omitted;
 }
 
 bool DirectorySet::was_clean_stop() const {

@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,10 +50,9 @@ struct DirectorySet {
   // over a directory that fails DataDirectory::Check.
   // The refusal of Open for two directories that do not belong together.
   static absl::Status CheckIds(FileSystem& file_system, const DirectorySetOptions& options);
-  // A directory of the last start that is still in its place and has partitions, but is neither
-  // among the paths nor given up.
-  static std::optional<std::string> FindOmitted(FileSystem& file_system,
-                                                const DirectorySetOptions& options);
+  // The paths of the last start that have partitions, but are neither named now nor given up.
+  static std::vector<std::string> FindOmitted(FileSystem& file_system,
+                                              const DirectorySetOptions& options);
   // False if Open would make up a cluster id, because no directory has one.
   static bool IsAnyFormatted(FileSystem& file_system, const std::vector<std::string>& paths);
   // The entries of a list with commas.
