@@ -325,7 +325,8 @@ def a_share_consumer_on_a_full_disk_does_not_hold_the_drain(binary, scratch):
         calls.wait_until(lambda: ask(server, "GET", "/health")[0] != 200, "/health to say full")
         answer = threads.submit(member.acknowledge, (0, 0, share_clients.ACCEPT))
         calls.wait_until(lambda: "refuses a change" in server.stderr(), "the first attempt")
-        check(server.stop() in (0, 1), "the exit code, which is 1 if the logs find no room to close")
+        code = server.stop()
+        check(code in (0, 1), f"the exit code is {code}")  # 1: the logs find no room to close.
         [partition] = share_clients.partitions_of(answer.result())
         check_equal(partition["error_code"], COORDINATOR_NOT_AVAILABLE, "the acknowledgement's error")
         check("could not be reached before the broker's stop" in server.stderr(), "the log says why")

@@ -139,7 +139,7 @@ absl::StatusOr<bool> MetadataStore::Replay() {
   }
   removed_topic_ids_ = replayer.removed_topic_ids();
   epoch_ = std::max(replayer.last_epoch(), journal_->log().latest_leader_epoch());
-  // The process before may have given out any id of its last block.
+  // The recorded id follows the last block, of which the process before may have given out any id.
   const int64_t first_id =
       FirstUnusedProducerId(options_.replicas->logs(), image->next_producer_id());
   MutexLock lock(mutex_);

@@ -47,10 +47,13 @@ std::string Normalize(const std::string& path) {
   return (std::filesystem::absolute(path, ignored) / "").lexically_normal().parent_path().string();
 }
 
-bool IsSameOrInside(const std::string& inner, const std::string& outer) {
+bool IsSameDirectory(const std::string& one, const std::string& other) {
   std::error_code ignored;
-  return (Normalize(inner) + "/").starts_with(Normalize(outer) + "/") ||
-         std::filesystem::equivalent(inner, outer, ignored);
+  return Normalize(one) == Normalize(other) || std::filesystem::equivalent(one, other, ignored);
+}
+
+bool IsSameOrInside(const std::string& inner, const std::string& outer) {
+  return IsSameDirectory(inner, outer) || Normalize(inner).starts_with(Normalize(outer) + "/");
 }
 
 absl::Status CheckSiblings(const DataDirectory& one, const DataDirectory& other) {
@@ -178,8 +181,9 @@ class Opener {
           {directory->path(),
            absl::NotFoundError(absl::StrCat(
                "data directory ", directory->path(),
-               ": is not the directory that was here at the last start; mount the right disk "
-               "and restart, or serve this one with --log_dirs_lost=",
+               ": is not the directory that was here at the last start; mount that directory's "
+               "disk and restart, or give that directory up and serve this one with "
+               "--log_dirs_lost=",
                replacement->first.ToString()))});
       return true;
     });
@@ -251,7 +255,7 @@ std::vector<std::string> DirectorySet::FindOmitted(FileSystem& file_system,
                                                    const DirectorySetOptions& options) {
   std::vector<std::string> omitted;
   for (const auto& entry : MergeRosters(InspectAll(file_system, options))) {
-    const auto is_it = [&](const std::string& path) { return IsSameOrInside(path, entry.second); };
+    const auto is_it = [&](const std::string& path) { return IsSameDirectory(path, entry.second); };
     if (absl::c_none_of(options.paths, is_it) &&
         !absl::c_linear_search(options.lost_ids, entry.first) &&
         HasPartitions(file_system, entry.second)) {

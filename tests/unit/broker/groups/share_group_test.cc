@@ -227,7 +227,7 @@ TEST_F(ShareMembershipTest, DeletionOfTheEarlierCoordinatorEndsBeforeAnInitializ
   FormAndLeave();
   table->DeleteShareOffsets("g", {topics.Find("t")->id}, Note());
   Load();
-  AdvanceMs(19'999);
+  AdvanceMs(24'999);
   const int32_t epoch = Beat("a", 0, Names{"t"}).member_epoch;
   EXPECT_TRUE(channel.calls.empty());
   AdvanceMs(1);
