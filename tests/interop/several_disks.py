@@ -90,9 +90,8 @@ def a_takeover_with_wrong_directories_leaves_the_broker_serving(binary, scratch)
     with start(binary, [b, a]) as old:  # The order gives the broker a log of its own.
         wait_for_file(takeover_socket(a))
         same = [f"--listeners=PLAINTEXT://127.0.0.1:{old.port}", "--admin_listener=127.0.0.1:0"]
-        for directories, mention in (([a], f"has partitions in {b}, "), ([a, b + "x"], f"has partitions in {b}, "),
-                                     ([a, copy], f"has partitions in {b}, "), ([a, b + "/x"], f"has partitions in {b}, "),
-                                     ([a, b, copy], "the same directory.id"), ([a, b, link], "repeats")):
+        omissions = [(each, f"has partitions in {b}, ") for each in ([a], [a, b + "x"], [a, b + "/x"], [a, copy])]
+        for directories, mention in *omissions, ([a, b, copy], "the same directory.id"), ([a, b, link], "repeats"):
             serves_on(old, binary, [*same, "--log_dirs=" + ",".join(directories)], mention)
         check(not os.path.exists(b + "x"), "the misspelt directory was made")
         expect_offsets_and_stop(old, 1, 1)
