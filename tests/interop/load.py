@@ -21,11 +21,13 @@ import threading
 import time
 
 import kafka_wire as wire
+from answers import quotas
 from brokers import fixed_listener, fixed_port
-from calls import wait_until
+from calls import create_topic, wait_until
 from harness import Gyred, Runner, Skip, check, check_equal, pause, run_command
 from held_calls import THREAD_STARTS, HeldCalls
 from hosts_file import launcher_with_name
+from messages import Client
 
 SHORT = ["--duration=1s", "--warmup=200ms", "--progress=off"]
 
@@ -353,6 +355,43 @@ def a_broker_that_stays_away_is_not_waited_for(load, server):
         server.start()
     check_equal(process.returncode, 1, "exit code: %s" % out)
     check("never answered" in out and "INVALID" in out, out[-400:])
+    check(" 0 lost" in out and "not read" in out, out[-1000:])
+
+
+def check_noted(part, words):
+    check(any(words in note for note in part["notes"]), f"no note says {words!r}: {part['notes']}")
+
+
+def records_that_a_throttled_consumer_did_not_reach_are_not_lost(load, server):
+    with Client(server.port) as client:
+        client.call("AlterClientQuotas", 1, entries=[quotas.entry({"client-id": "gyre_load"}, (quotas.FETCH, 1000))])
+    code, result = load.measure(server.port, "--workload=end-to-end", "--rate=500", "--drain=1s")
+    checks = result["parts"][0]["checks"]
+    check_equal((code, checks["lost"]), (1, 0), "exit code and lost records")
+    check(checks["unread"] > 0, "the consumer has read everything")
+    check_noted(result["parts"][0], "a broker throttled a fetch")
+    check_noted(result["parts"][0], "--drain")
+
+
+def the_brokers_reason_for_a_refusal_is_shown(load, server):
+    with Client(server.port) as client:
+        create_topic(client, "strict", 3, {"max.message.bytes": "100"})
+    part = load.measure(server.port, "--workload=produce", "--topic=strict", "--partitions=5", "--rate=20")[1]["parts"][0]
+    check_noted(part, "answered a produce with MESSAGE_TOO_LARGE: ")
+    check_noted(part, "exists with 3 partitions")
+
+
+def a_run_is_judged_by_the_operations_that_its_schedule_drew(load, server):
+    """The rate stands for 1.9 operations, but only one is due in the measured time."""
+    _, result = load.measure(server.port, "--workload=produce", "--rate=0.25", "--duration=7700ms")
+    check_equal(result["verdict"], "VALID", "verdict")
+
+
+def a_closed_loop_sends_unfilled_batches_when_its_buffer_is_full(load, server):
+    _, result = load.measure(server.port, "--workload=produce", "--keys=1000", "--partitions=20", "--duration=3s",
+                             "--batch_bytes=262144", "--buffer_bytes=100000")
+    no_loss(result["parts"][0])
+    check(result["parts"][0]["checks"]["checked"] > 200, "the run sent only one buffer, at its end")
 
 
 def an_interrupted_run_prints_what_it_has(load, server):
@@ -438,7 +477,9 @@ ALL = [produces, each_codec_end_to_end, the_everyday_load_has_both_latencies, a_
        transactions_process_each_input_once, transactions_stay_exact_through_a_kill,
        a_broker_that_stays_away_is_not_waited_for, an_interrupted_run_prints_what_it_has,
        what_cannot_run_ends_with_two, a_refused_thread_ends_the_run_with_two, the_load_and_the_doctor_try_each_address,
-       help_teaches]
+       records_that_a_throttled_consumer_did_not_reach_are_not_lost, the_brokers_reason_for_a_refusal_is_shown,
+       a_run_is_judged_by_the_operations_that_its_schedule_drew,
+       a_closed_loop_sends_unfilled_batches_when_its_buffer_is_full, help_teaches]
 
 
 def run_case(test, options, flags, scratch):

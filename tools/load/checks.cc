@@ -66,6 +66,7 @@ void CheckCounts::Add(const CheckCounts& other) {
   duplicated += other.duplicated;
   reordered += other.reordered;
   corrupted += other.corrupted;
+  unread += other.unread;
   uncommitted += other.uncommitted;
   duplicated_by_retry += other.duplicated_by_retry;
   reordered_by_retry += other.reordered_by_retry;
@@ -101,14 +102,16 @@ CheckCounts StreamCheck::SettleAlone() const {
   return counts;
 }
 
-CheckCounts StreamCheck::Settle(const StreamSent& sent, bool idempotent) const {
+CheckCounts StreamCheck::Settle(const StreamSent& sent, bool idempotent,
+                                bool is_read_to_end) const {
   CheckCounts counts = SettleAlone();
-  counts.lost = sent.acknowledged.CountWithin(next_, INT64_MAX);
+  counts.lost = 0;
+  (is_read_to_end ? counts.lost : counts.unread) = sent.acknowledged.CountWithin(next_, INT64_MAX);
   for (const auto& [begin, end] : missing_.ranges()) {
     counts.lost += sent.acknowledged.CountWithin(begin, end);
   }
   const int64_t absent = missing_.size() + std::max<int64_t>(0, sent.sent_count - next_);
-  counts.never_written = absent - counts.lost;
+  counts.never_written = absent - counts.lost - counts.unread;
   if (idempotent) return counts;  // Then a retry explains nothing.
   for (const auto& [number, times] : again_by_number_) {
     if (sent.retried.Contains(number)) counts.duplicated_by_retry += times;

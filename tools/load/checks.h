@@ -36,6 +36,7 @@ struct CheckCounts {
   int64_t duplicated = 0;  // appearances after the first
   int64_t reordered = 0;   // came after a later one of their stream
   int64_t corrupted = 0;
+  int64_t unread = 0;       // acknowledged, and perhaps beyond the place where the reading ended
   int64_t uncommitted = 0;  // shown, although their transaction's offsets were not committed
   // What the generator explains itself: it sent these again after a failure, to a broker
   // that does not know the producer (no idempotence).
@@ -67,7 +68,7 @@ class StreamCheck {
   Seen OnRecord(int64_t number);
 
   // The counts, but for corrupted and foreign, given what was sent.
-  CheckCounts Settle(const StreamSent& sent, bool idempotent) const;
+  CheckCounts Settle(const StreamSent& sent, bool idempotent, bool is_read_to_end = true) const;
   // The same without that knowledge: what is missing in between is lost.
   CheckCounts SettleAlone() const;
 

@@ -139,7 +139,7 @@ What makes a run valid
                         corrupted records (true)
   --allow_reconnects    a lost connection is repaired and reported, not held against the
                         run (false)
-  --min_rate_percent    of --rate that must be reached (99)
+  --min_rate_percent    of the scheduled rate that must be reached (99)
 
 Finding the highest rate
   --find_max            search for it; --rate is where the search starts (1000)

@@ -393,11 +393,13 @@ absl::Status SetOptionAlone(absl::string_view name, Options* options) {
   return SetOption(name, "", options);
 }
 
+bool IsGiven(const Options& options, absl::string_view name) {
+  return std::ranges::any_of(options.given, [&](const auto& flag) { return flag.first == name; });
+}
+
 bool KeepsTopic(const Options& options) {
-  const bool is_named = std::any_of(options.given.begin(), options.given.end(),
-                                    [](const auto& flag) { return flag.first == "topic"; });
   const bool only_fills = options.workload == Workload::kProduce && !options.find_max;
-  return options.keep_topic.value_or(is_named || only_fills);
+  return options.keep_topic.value_or(IsGiven(options, "topic") || only_fills);
 }
 
 bool IsOption(absl::string_view name) { return FindEntry(name) != nullptr; }

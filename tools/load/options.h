@@ -132,6 +132,7 @@ absl::StatusOr<Options> ParseArguments(const std::vector<std::string>& arguments
 // What no run can do, in one line.
 absl::Status CheckOptions(const Options& options);
 
+bool IsGiven(const Options& options, absl::string_view name);
 // Whether a topic that the run makes stays. Without --keep_topic a topic stays if a later run may
 // be meant to read it: the user named the topic, or the run only fills it.
 bool KeepsTopic(const Options& options);

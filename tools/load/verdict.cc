@@ -27,12 +27,16 @@ void JudgeChecks(const PartResult& part, std::vector<std::string>* reasons) {
 
 void JudgeRate(const PartResult& part, std::vector<std::string>* reasons) {
   if (part.rate_asked <= 0 || part.measured_s <= 0) return;
+  // Random arrivals, and low rates, put more or fewer operations into the window than were asked.
+  const double scheduled = part.not_started > 0
+                               ? part.rate_asked
+                               : static_cast<double>(part.totals.due) / part.measured_s;
   const double reached = static_cast<double>(part.totals.operations_in_window) / part.measured_s;
-  if (reached * 100 >= part.rate_asked * part.min_rate_percent) return;
+  if (reached * 100 >= scheduled * part.min_rate_percent) return;
   reasons->push_back(absl::StrFormat(
-      "the schedule was not kept: %.0f/s of %.0f/s, starts up to %.1f ms late (%.1f ms by the "
+      "the schedule was not kept: %.1f/s of %.1f/s, starts up to %.1f ms late (%.1f ms by the "
       "generator itself)",
-      reached, part.rate_asked, static_cast<double>(part.totals.delay.max()) / 1e6,
+      reached, scheduled, static_cast<double>(part.totals.delay.max()) / 1e6,
       static_cast<double>(part.totals.own_delay.max()) / 1e6));
 }
 

@@ -167,10 +167,11 @@ TEST(VerdictTest, EveryDefectIsAReason) {
   EXPECT_EQ(reason([](PartResult& p) { p.totals.operations_in_window = 0; }),
             "INVALID: nothing was measured");
   EXPECT_TRUE(absl::StrContains(reason([](PartResult& p) {
-                                  p.rate_asked = 200;
+                                  p.rate_asked = 210;
+                                  p.totals.due = 200;
                                   p.min_rate_percent = 99;
                                 }),
-                                "the schedule was not kept: 100/s of 200/s"));
+                                "the schedule was not kept: 100.0/s of 200.0/s"));
 }
 
 }  // namespace

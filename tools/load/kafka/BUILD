@@ -10,6 +10,7 @@ gyre_cc_library(
     srcs = ["client.cc"],
     hdrs = ["client.h"],
     deps = [
+        ":incidents",
         ":partition_reader",
         "//engine/client:channel",
         "//engine/client:cluster",
@@ -18,6 +19,17 @@ gyre_cc_library(
         "//engine/record:record_batch",
         "//tools/load:group_check",
         "//tools/load:workload",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "incidents",
+    srcs = ["incidents.cc"],
+    hdrs = ["incidents.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],
 )

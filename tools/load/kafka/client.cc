@@ -16,6 +16,11 @@ void KafkaShared::NoteAcknowledged(int32_t partition, int64_t end_offset) {
   StoreMax(acknowledged_end[static_cast<size_t>(partition)], end_offset, std::memory_order_relaxed);
 }
 
+bool KafkaShared::IsReadToEnd(const CheckedPartition& checked) const {
+  return std::max(checked.reader.next_offset(), checked.searched_end) >=
+         AcknowledgedEnd(checked.reader.partition());
+}
+
 int64_t KafkaShared::SumReadOffsets() {
   uint64_t sum = 0;  // A broker may name any offset.
   for (CheckedPartition& checked : partitions) {

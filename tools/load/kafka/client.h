@@ -19,6 +19,7 @@
 #include "engine/concurrent/mutex.h"
 #include "engine/record/record_batch.h"
 #include "tools/load/group_check.h"
+#include "tools/load/kafka/incidents.h"
 #include "tools/load/kafka/partition_reader.h"
 #include "tools/load/workload.h"
 
@@ -40,6 +41,8 @@ struct CheckedPartition {
   PartitionReader reader ABSL_GUARDED_BY(mutex);
   GroupCheck group ABSL_GUARDED_BY(mutex);
   bool is_unreadable ABSL_GUARDED_BY(mutex) = false;  // a Fetch met a final error
+  // The acknowledged end at the sending of the latest Fetch that reached the log's end.
+  int64_t searched_end ABSL_GUARDED_BY(mutex) = 0;
 };
 
 // The state that all threads of a part share.
@@ -56,6 +59,7 @@ struct KafkaShared {
   bool has_transactions_2 = false;
   std::vector<int64_t> input_start_offsets;
   std::vector<std::string> notes;
+  Incidents incidents;
   // Threads with producers that are not done. Release at the end pairs with the acquire
   // of consumers.
   std::atomic<int32_t> writing_threads{0};
@@ -65,12 +69,18 @@ struct KafkaShared {
   std::deque<std::atomic<int32_t>> generations;
 
   void NoteAcknowledged(int32_t partition, int64_t end_offset);
+  int64_t AcknowledgedEnd(int32_t partition) const {
+    return acknowledged_end[static_cast<size_t>(partition)].load(std::memory_order_relaxed);
+  }
   // The offset at which a group reads on, given its committed offset, which is negative if absent.
   int64_t ResumeOffset(int32_t partition, int64_t committed) const {
     return committed < 0 ? start_offsets[static_cast<size_t>(partition)] : committed;
   }
   // True when every partition was read up to its entry of `ends`, or is unreadable.
   bool AllReadTo(const std::vector<int64_t>& ends);
+  // True when no acknowledged record of the partition can lie beyond the records that were read.
+  bool IsReadToEnd(const CheckedPartition& checked) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checked.mutex);
   // The sum of the offsets up to which the partitions were read.
   int64_t SumReadOffsets();
   // True when all members have their assignment of the same generation.

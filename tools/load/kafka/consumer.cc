@@ -70,6 +70,7 @@ void Consumer::SendFetch(Channel& channel, const std::vector<size_t>& indices) {
     partition.partition = positions_[at].partition;
     partition.fetch_offset = positions_[at].offset;
     partition.partition_max_bytes = options_.fetch_partition_bytes;
+    positions_[at].acknowledged_end = client_.shared().AcknowledgedEnd(partition.partition);
   }
   channel.Send(request, client_.cluster().VersionOf(ApiKey::kFetch), assignment_count_);
   under_way_[&channel] = {client_.NowNs(), true};
@@ -94,10 +95,9 @@ bool Consumer::OnResponse(Channel& channel, uint64_t tag, wire::Reader& reader) 
   proto::FetchResponse response;
   if (!response.Decode(reader, client_.cluster().VersionOf(ApiKey::kFetch))) return false;
   now_ns_ = client_.NowNs();
+  client_.shared().incidents.OnThrottled("fetch", response.throttle_time_ms);
   if (response.error_code != ErrorCode::kNone) {
-    if (recorder_ != nullptr) {
-      recorder_->Error(absl::StrCat("fetch: ", ErrorCodeName(response.error_code)), now_ns_);
-    }
+    ReportError(response.error_code);
     for (Position& position : positions_) position.paused_until_ns = now_ns_ + kRetryPauseNs;
     return true;
   }
@@ -139,6 +139,7 @@ PartitionReader::Read Consumer::Consume(Position& position,
     position.offset = read.end_offset;
     if (on_advance_) on_advance_(position.partition, position.offset);
   }
+  if (position.offset >= answer.high_watermark) checked.searched_end = position.acknowledged_end;
   const int64_t start = client_.shared().start_offsets[index];
   const bool is_at_end = read.records == 0 && position.offset >= end_offset;
   if (reads_any_run && options_.at_end == AtEnd::kRewind && is_at_end && end_offset > start) {
@@ -148,17 +149,21 @@ PartitionReader::Read Consumer::Consume(Position& position,
   return read;
 }
 
+void Consumer::ReportError(ErrorCode error) {
+  if (recorder_ == nullptr) return client_.shared().incidents.OnRefused("fetch", error);
+  recorder_->Error(absl::StrCat("fetch: ", ErrorCodeName(error)), now_ns_);
+}
+
 void Consumer::OnPartitionError(Position& position, ErrorCode error) {
   if (IsRetriable(error) && error != ErrorCode::kCorruptMessage) {
+    client_.shared().incidents.OnRefused("fetch", error);
     client_.AskForMetadata();
     position.paused_until_ns = now_ns_ + kRetryPauseNs;
     return;
   }
   // After an error such as OFFSET_OUT_OF_RANGE, the wanted records cannot be read any more.
   position.paused_until_ns = INT64_MAX;
-  if (recorder_ != nullptr) {
-    recorder_->Error(absl::StrCat("fetch: ", ErrorCodeName(error)), now_ns_);
-  }
+  ReportError(error);
   CheckedPartition& checked = client_.shared().partitions[static_cast<size_t>(position.partition)];
   MutexLock lock(checked.mutex);
   checked.is_unreadable = true;

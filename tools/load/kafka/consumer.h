@@ -55,7 +55,8 @@ class Consumer final : public ChannelEvents, private RecordSink {
   struct Position {
     int32_t partition = 0;
     int64_t offset = 0;
-    int64_t paused_until_ns = 0;  // INT64_MAX after a final error
+    int64_t paused_until_ns = 0;   // INT64_MAX after a final error
+    int64_t acknowledged_end = 0;  // at the sending of the latest Fetch
   };
   struct Under {
     int64_t sent_ns = 0;
@@ -66,6 +67,7 @@ class Consumer final : public ChannelEvents, private RecordSink {
   void SendFetch(Channel& channel, const std::vector<size_t>& indices);
   Position* PositionOf(int32_t partition);
   PartitionReader::Read Consume(Position& position, const proto::FetchResponse::Partition& answer);
+  void ReportError(ErrorCode error);
   void OnPartitionError(Position& position, ErrorCode error);
 
   KafkaClient& client_;

@@ -181,7 +181,7 @@ bool KafkaLoad::ConsumersDone(int64_t now_ns) {
       return done_ || read_progress_.HasStopped(part_.options, shared_.SumReadOffsets(), now_ns);
     }
     for (size_t i = 0; i < shared_.end_offsets.size(); ++i) {
-      ends.push_back(shared_.acknowledged_end[i].load(std::memory_order_relaxed));
+      ends.push_back(shared_.AcknowledgedEnd(static_cast<int32_t>(i)));
     }
   } else if (now_ns >= recorder_->window().end_ns) {
     return true;

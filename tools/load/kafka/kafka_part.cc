@@ -1,6 +1,10 @@
 #include "tools/load/kafka/kafka_part.h"
 
+#include <algorithm>
+#include <iterator>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/memory/memory.h"
 #include "absl/strings/str_cat.h"
@@ -51,13 +55,15 @@ void KafkaPart::SettleReaders(PartResult* result) {
 void KafkaPart::SettleStreams(PartResult* result) {
   for (CheckedPartition& checked : shared_.partitions) {
     MutexLock lock(checked.mutex);
+    const bool is_read_to_end = shared_.IsReadToEnd(checked);
+    if (!is_read_to_end) ++result->unread_partitions;
     for (const KafkaLoad* load : loads_) {
       for (const KafkaLoad::IndexedProducer& each : load->producers()) {
         const auto stream = static_cast<uint32_t>(each.index * shared_.partitions.size() +
                                                   checked.reader.partition());
         const StreamCheck& seen = checked.reader.stream(part_.run, stream);
-        result->checks.Add(
-            seen.Settle(each.producer->sent(checked.reader.partition()), shared_.idempotent));
+        result->checks.Add(seen.Settle(each.producer->sent(checked.reader.partition()),
+                                       shared_.idempotent, is_read_to_end));
       }
     }
   }
@@ -70,9 +76,10 @@ void KafkaPart::SettleResults(PartResult* result) {
     for (const TransactionLoad* load : transaction_loads_) {
       for (const auto& transformer : load->transformers()) {
         const StreamSent committed = transformer->committed(partition);
-        CheckCounts counts = checked.reader.stream(part_.run, transformer->StreamOf(partition))
-                                 .Settle(committed, /*idempotent=*/true);
-        counts.uncommitted = counts.checked - (committed.sent_count - counts.lost);
+        CheckCounts counts =
+            checked.reader.stream(part_.run, transformer->StreamOf(partition))
+                .Settle(committed, /*idempotent=*/true, shared_.IsReadToEnd(checked));
+        counts.uncommitted = counts.checked - (committed.sent_count - counts.lost - counts.unread);
         counts.never_written = 0;
         result->checks.Add(counts);
       }
@@ -117,12 +124,35 @@ void KafkaPart::Settle(const std::atomic<bool>& interrupted, PartResult* result)
   }
   if (workload == Workload::kProduce || workload == Workload::kTransactions) {
     if (part_.options.verify && !interrupted) ReadBack(interrupted, result);
-    return;
+  } else {
+    SettleReaders(result);
+    if (!part_.options.group.empty()) SettleGroup(interrupted, result);
+    // After an interruption, a missing record may just be unread.
+    if (workload == Workload::kEndToEnd && !interrupted) SettleStreams(result);
   }
-  SettleReaders(result);
-  if (!part_.options.group.empty()) SettleGroup(interrupted, result);
-  // After an interruption, a missing record may just be unread.
-  if (workload == Workload::kEndToEnd && !interrupted) SettleStreams(result);
+  NoteCauses(result);
+}
+
+void KafkaPart::NoteCauses(PartResult* result) const {
+  const Options& options = part_.options;
+  std::vector<std::string>& notes = result->notes;
+  std::ranges::move(shared_.incidents.Notes(), std::back_inserter(notes));
+  const bool only_reads = options.workload == Workload::kConsume;
+  if (result->checks.lost > 0 && (options.keys > 0 || only_reads)) {
+    notes.emplace_back(
+        "if the topic is compacted, the records that compaction removed count as lost");
+  }
+  if (result->unread_partitions > 0) {
+    notes.emplace_back(
+        options.workload == Workload::kEndToEnd
+            ? "the consumers did not finish; a longer --drain waits for them"
+            : "the reading back ends at an error, or after --timeout without a record");
+  }
+  if (only_reads && !options.group.empty() &&
+      result->checks.checked + result->checks.foreign == 0) {
+    notes.emplace_back(
+        "the group got no record; if its offsets are at the end, name another --group");
+  }
 }
 
 void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* result) {
@@ -135,8 +165,8 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
   std::vector<int64_t> ends;
   std::vector<int32_t> partitions;
   for (size_t i = 0; i < shared_.cluster.leaders.size(); ++i) {
-    ends.push_back(shared_.acknowledged_end[i].load(std::memory_order_relaxed));
     partitions.push_back(static_cast<int32_t>(i));
+    ends.push_back(shared_.AcknowledgedEnd(partitions.back()));
   }
   const Int32LengthPrefixed decoder(128 << 20);
   // The connector needs its events before the client, which owns the router, can be made.
@@ -165,11 +195,6 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
     connector.RunOnce(kMaxPartWaitNs);
   }
   if (interrupted.load(std::memory_order_relaxed)) return;  // A partial read proves nothing.
-  for (size_t i = 0; i < ends.size(); ++i) {
-    CheckedPartition& checked = shared_.partitions[i];
-    MutexLock lock(checked.mutex);
-    if (checked.reader.next_offset() < ends[i]) ++result->unread_partitions;
-  }
   SettleReaders(result);
   SettleStreams(result);
   SettleResults(result);

@@ -42,6 +42,8 @@ class KafkaPart {
   // Compares the results that were read with the inputs whose offsets were committed.
   void SettleResults(PartResult* result);
   void SettleGroup(const std::atomic<bool>& interrupted, PartResult* result);
+  // Adds the notes that may explain a bad result.
+  void NoteCauses(PartResult* result) const;
 
   Part& part_;
   KafkaShared shared_;

@@ -168,14 +168,16 @@ bool Producer::TakesRequest(const Channel* channel) const {
          channel->in_flight_count() < static_cast<size_t>(options_.depth());
 }
 
-// A batch that is not full leaves after its linger, as soon as its broker has room.
+// A batch that is not full leaves after its linger, or once the buffer is full, as soon as its
+// broker has room.
 int64_t Producer::SealLingering(int64_t now_ns) {
-  if (!open_loop_ && !flushing_) return INT64_MAX;
+  const bool is_full = buffered_bytes_ >= options_.buffer_bytes;
+  if (!open_loop_ && !flushing_ && !is_full) return INT64_MAX;
   for (size_t i = 0; i < opened_.size();) {
     const int32_t partition = opened_[i];
     if (!flushing_) {
       const int64_t due_ns = StreamOf(partition).open->records.front().made_ns + options_.linger_ns;
-      if (due_ns > now_ns) return due_ns;
+      if (due_ns > now_ns && !is_full) return due_ns;
       // A batch that waits for room needs no deadline: the next answer causes a turn.
       if (!TakesRequest(channels_.ToLeader(partition)) || !StreamOf(partition).ready.empty()) {
         ++i;
@@ -332,16 +334,18 @@ bool Producer::TryExcuseGap(Batch& batch) {
   return ++batch.unexplained_gap_count < kMaxUnexplainedGaps;
 }
 
-void Producer::OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t base_offset,
-                        int64_t now_ns) {
+void Producer::OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, absl::string_view message,
+                        int64_t base_offset, int64_t now_ns) {
   // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended.
   if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) {
     Acknowledge(*batch, std::max<int64_t>(base_offset, 0), now_ns);
   } else if (IsRetriable(error) ||
              (error == ErrorCode::kOutOfOrderSequenceNumber && TryExcuseGap(*batch))) {
+    client_.shared().incidents.OnRefused("produce", error, message);
     client_.AskForMetadata();
     TakeBack(std::move(batch));
   } else {
+    if (!message.empty()) client_.shared().incidents.OnRefused("produce", error, message);
     Drop(*batch, absl::StrCat("produce: ", ErrorCodeName(error)), now_ns);
   }
 }
@@ -350,6 +354,7 @@ bool Producer::OnResponse(Channel&, uint64_t tag, wire::Reader& reader) {
   proto::ProduceResponse response;
   if (!response.Decode(reader, client_.cluster().VersionOf(ApiKey::kProduce))) return false;
   if (response.responses.size() != 1) return false;
+  client_.shared().incidents.OnThrottled("produce", response.throttle_time_ms);
   Batches batches = TakeUnderWay(tag);
   if (batches.empty()) return true;
   // A broker may answer the partitions in another order than the request's.
@@ -366,7 +371,8 @@ bool Producer::OnResponse(Channel&, uint64_t tag, wire::Reader& reader) {
   }
   const int64_t now_ns = client_.NowNs();
   for (size_t i = 0; i < batches.size(); ++i) {
-    OnAnswer(std::move(batches[i]), answers[i].error_code, answers[i].base_offset, now_ns);
+    OnAnswer(std::move(batches[i]), answers[i].error_code, answers[i].error_message.value_or(""),
+             answers[i].base_offset, now_ns);
   }
   return true;
 }

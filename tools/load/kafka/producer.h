@@ -109,7 +109,8 @@ class Producer final : public ChannelEvents {
   // Returns whether to send a batch again after OUT_OF_ORDER_SEQUENCE_NUMBER. Counts the refusal,
   // unless an earlier batch waits to be sent again.
   bool TryExcuseGap(Batch& batch);
-  void OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t base_offset, int64_t now_ns);
+  void OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, absl::string_view message,
+                int64_t base_offset, int64_t now_ns);
   void TakeBack(std::unique_ptr<Batch> batch);
   void Acknowledge(const Batch& batch, int64_t base_offset, int64_t now_ns);
   void Drop(const Batch& batch, absl::string_view why, int64_t now_ns);

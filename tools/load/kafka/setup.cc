@@ -265,6 +265,10 @@ absl::Status Setup::Run() {
   GYRE_RETURN_IF_ERROR(Bootstrap());
   GYRE_RETURN_IF_ERROR(FindTopic());
   const size_t partition_count = shared_.cluster.leaders.size();
+  if (IsGiven(options_, "partitions") && std::cmp_not_equal(partition_count, options_.partitions)) {
+    shared_.notes.push_back(absl::StrCat("topic ", options_.topic, " exists with ", partition_count,
+                                         " partitions; for --partitions, name another --topic"));
+  }
   shared_.acknowledged_end = std::make_unique<std::atomic<int64_t>[]>(partition_count);
   if (options_.workload == Workload::kTransactions) {
     shared_.idempotent = true;

@@ -41,6 +41,7 @@ Json ChecksJson(const PartResult& part) {
           {"reordered_by_retry", checks.reordered_by_retry},
           {"never_written", checks.never_written},
           {"foreign", checks.foreign},
+          {"unread", checks.unread},
           {"unread_partitions", part.unread_partitions}};
 }
 

@@ -87,6 +87,9 @@ void AppendChecks(const PartResult& part, Lines* out) {
                             checks.duplicated_by_retry, checks.reordered_by_retry);
     }
   }
+  if (checks.unread > 0) {
+    out->push_back({"not read", absl::StrFormat("%d acknowledged records", checks.unread)});
+  }
   if (checks.never_written > 0) {
     out->push_back({"not written", absl::StrFormat("%d records that were never acknowledged",
                                                    checks.never_written)});
