@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -180,6 +181,22 @@ TEST(ZeroCopyTest, APeerThatDoesNotAcknowledgeIsResetAtTheCloseDeadline) {
   EXPECT_TRUE(pattern.server.AwaitConnections(0));
   EXPECT_TRUE(AwaitTrue([&] { return pattern.server.Metric(kPinned) == 0; }));
   EXPECT_EQ(client.ReadFrame(), "<closed>");
+}
+
+TEST(ZeroCopyTest, APeerThatPausesAfterAnOrderlyEndGetsItsAnswerUnlessTheServerDrains) {
+  if (!KernelReports()) GTEST_SKIP() << "the kernel does not report zero-copy usage";
+  PatternServer pattern(
+      "", [](SocketServerOptions& options) { options.sockets.send_buffer_bytes = 1 << 20; });
+  Client pausing(pattern.server.port(), /*receive_buffer_bytes=*/4096);
+  Client stalled(pattern.server.port(), /*receive_buffer_bytes=*/4096);
+  for (Client* client : {&pausing, &stalled}) {
+    client->SendFrame("20000");
+    client->FinishSending();
+  }
+  std::this_thread::sleep_for(std::chrono::seconds(4));  // beyond zero_copy_close_timeout_ms
+  EXPECT_TRUE(pausing.ReadFrame() == Pattern(20'000, 1));
+  EXPECT_TRUE(pattern.server.server().Drain(40'000));
+  EXPECT_EQ(pattern.server.Metric(kResets), 1);
 }
 
 TEST(ZeroCopyTest, AServerThatStopsDoesNotWaitForAcknowledgements) {

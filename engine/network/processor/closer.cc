@@ -1,5 +1,6 @@
 #include "engine/network/processor/closer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/network/processor/run_handover.h"
@@ -11,7 +12,9 @@ namespace {
 
 constexpr int64_t kLingerCheckNs = 20'000'000;
 // A peer that is this far behind with its last answers (Pace) loses them.
-constexpr int64_t kMaxLingerLagNs = 2'000'000'000;
+constexpr int64_t kMaxLingerLagMs = 2'000;
+// After an orderly end, the peer may fall so many times zero_copy_close_timeout_ms behind.
+constexpr int64_t kOrderlyCloseTimeouts = 20;
 
 bool CutsPushesOff(const ConnectionSlot& slot) {
   const CloseReason reason = slot.connection.close_reason();
@@ -69,7 +72,7 @@ void Closer::Linger(ConnectionSlot& slot) {
 }
 
 void Closer::OnLingerCheck(ConnectionSlot& slot) {
-  if (!KeepsTaking(slot)) return slot.connection.OnLingerOver();
+  if (!KeepsTaking(slot, kMaxLingerLagMs)) return slot.connection.OnLingerOver();
   deadlines_.Set(slot, turn_.now_ns + kLingerCheckNs);
 }
 
@@ -78,12 +81,12 @@ void Closer::BeginTaking(ConnectionSlot& slot, int64_t left_bytes) {
   slot.paced_sent_bytes = slot.traffic.sent_bytes - left_bytes;
 }
 
-bool Closer::KeepsTaking(ConnectionSlot& slot) {
+bool Closer::KeepsTaking(ConnectionSlot& slot, int64_t max_lag_ms) {
   const int64_t left_bytes = ring_.UnacknowledgedBytes(slot.fd);
   const int64_t taken_bytes = slot.traffic.sent_bytes - left_bytes;
   slot.send_pace.Move(turn_.now_ns, taken_bytes - slot.paced_sent_bytes);
   slot.paced_sent_bytes = taken_bytes;
-  return left_bytes > 0 && slot.send_pace.BehindNs(turn_.now_ns) < kMaxLingerLagNs;
+  return left_bytes > 0 && slot.send_pace.BehindNs(turn_.now_ns) / 1'000'000 < max_lag_ms;
 }
 
 void Closer::Shutdown(ConnectionSlot& slot) {
@@ -125,8 +128,12 @@ void Closer::StopWaiting(ConnectionSlot& slot) {
 void Closer::OnDeadline(ConnectionSlot& slot) {
   const Connection& connection = slot.connection;
   if (connection.lingering()) return OnLingerCheck(slot);
-  // After an orderly end, the peer gets its answers for as long as it keeps taking them.
-  if (!connection.output_dead() && connection.zero_copy_pending() > 0 && KeepsTaking(slot)) {
+  // After an orderly end, a slow peer must get the answers that the kernel would deliver from a
+  // copy. A drain cannot wait that long.
+  const int64_t patience_ms =
+      connection.draining() ? 0 : kOrderlyCloseTimeouts * options_.zero_copy_close_timeout_ms;
+  if (!connection.output_dead() && connection.zero_copy_pending() > 0 &&
+      KeepsTaking(slot, std::max(patience_ms, kMaxLingerLagMs))) {
     return AwaitZeroCopy(slot);
   }
   ResetIfPinned(slot);

@@ -67,8 +67,8 @@ class Closer {
   void OnLingerCheck(ConnectionSlot& slot);
   // Begins to measure how fast the peer acknowledges the `left_bytes` that were sent.
   void BeginTaking(ConnectionSlot& slot, int64_t left_bytes);
-  // The peer has bytes left to acknowledge, and is not far behind.
-  bool KeepsTaking(ConnectionSlot& slot);
+  // The peer has bytes left to acknowledge, and is less than `max_lag_ms` behind.
+  bool KeepsTaking(ConnectionSlot& slot, int64_t max_lag_ms);
   void AwaitZeroCopy(ConnectionSlot& slot);
   void ResetIfPinned(ConnectionSlot& slot);
 
