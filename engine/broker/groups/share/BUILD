@@ -35,6 +35,7 @@ gyre_cc_library(
         "//engine/broker/metadata:group_configs",
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:topic_name",
+        "//engine/broker/share/channel:share_state_channel",
         "//engine/broker/share/state:share_state",
         "//engine/broker/share/state:share_state_messages",
         "//proto:share_api",

@@ -8,6 +8,7 @@
 #include "engine/broker/groups/epochs/described_partitions.h"
 #include "engine/broker/groups/epochs/member_rules.h"
 #include "engine/broker/groups/share/simple_assignor.h"
+#include "engine/broker/share/channel/share_state_channel.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -31,9 +32,9 @@ void ShareGroup::OnLoaded() {
   ReadMetadata();
   for (auto& [id, member] : members()) RestartSession(member);
   noted_.OnLoaded(state(), stored_.epochs());
-  // No epoch fences a deletion, and the channel repeats a call for 15 seconds. The last attempt may
-  // take 10 seconds more.
-  constexpr int64_t kLongestCallMs = 25'000;
+  // No epoch fences a deletion, so the previous coordinator's call must have ended.
+  constexpr int64_t kLongestCallMs =
+      ShareStateChannel::kRetryTimeoutMs + ShareStateChannel::kAttemptTimeoutMs;
   if (std::ranges::any_of(topics(), [](const auto& listed) { return listed.second.is_deleting; })) {
     first_call_ms_ = context_.host.now_ms() + kLongestCallMs;
   }

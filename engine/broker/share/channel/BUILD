@@ -20,6 +20,7 @@ gyre_cc_library(
     srcs = ["share_protocols.cc"],
     hdrs = ["share_protocols.h"],
     deps = [
+        ":share_state_channel",
         "//engine/broker/nodes:node_link",
         "//engine/broker/share/state:share_state",
         "//engine/broker/share/state:share_state_messages",

@@ -39,10 +39,6 @@ struct BrokerShareChannelOptions {
 
 class BrokerShareChannel final : public ShareStateChannel, public MetricCollector {
  public:
-  // No attempt begins later than this after the call, if the call initializes or deletes the
-  // state. Other calls may get one later attempt. Kafka's five attempts span the same time.
-  static constexpr int64_t kRetryTimeoutMs = 15'000;
-
   explicit BrokerShareChannel(const BrokerShareChannelOptions& options);
 
   // Once, before the first call. The coordinator is made later than the channel's first users.

@@ -13,6 +13,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/nodes/node_link.h"
+#include "engine/broker/share/channel/share_state_channel.h"
 #include "engine/broker/share/state/share_state.h"
 #include "engine/broker/share/state/share_state_messages.h"
 #include "engine/storage/directory/topic_partition.h"
@@ -71,8 +72,8 @@ struct ShareStateProtocol {
   static constexpr absl::string_view kPurpose = SharePurposeOf(Api::kApiKey);
   static constexpr absl::string_view kDescription = "calls for the state of share groups";
   static constexpr absl::string_view kMetricPrefix = kShareChannelMetricPrefix;
-  // A coordinator gives up on a commit after 5 s, unless it has another setting.
-  static constexpr CallOptions kCall = {Api::kMinVersion, Api::kMaxVersion, /*timeout_ms=*/10'000};
+  static constexpr CallOptions kCall = {Api::kMinVersion, Api::kMaxVersion,
+                                        ShareStateChannel::kAttemptTimeoutMs};
 
   static const Key& KeyOf(const Message::Subject& subject) { return subject.key; }
   static bool MayShareRequest(const Message::Subject& one, const Message::Subject& other) {

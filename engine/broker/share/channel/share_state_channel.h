@@ -11,6 +11,7 @@
 #ifndef GYRE_ENGINE_BROKER_SHARE_CHANNEL_SHARE_STATE_CHANNEL_H_
 #define GYRE_ENGINE_BROKER_SHARE_CHANNEL_SHARE_STATE_CHANNEL_H_
 
+#include <cstdint>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -22,6 +23,12 @@ class ShareStateChannel {
  public:
   // Gets the results in the order of the requests.
   using AllDone = absl::AnyInvocable<void(std::vector<ShareStateResult> results)>;
+
+  // No attempt begins later than this after the call, if the call initializes or deletes the
+  // state. Other calls may get one later attempt. Kafka's five attempts span the same time.
+  static constexpr int64_t kRetryTimeoutMs = 15'000;
+  // A coordinator gives up on a commit after 5 s, unless it has another setting.
+  static constexpr int32_t kAttemptTimeoutMs = 10'000;
 
   virtual ~ShareStateChannel() = default;
 
