@@ -1,5 +1,5 @@
-// Kafka's framing as a client needs it: a TLS alert in place of a length says that the port wants
-// TLS.
+// Kafka's framing as a client needs it: a TLS alert or an HTTP status line in place of a length
+// says what the port speaks.
 //
 // Threads: any; immutable.
 #ifndef GYRE_ENGINE_CLIENT_ANSWER_DECODER_H_
@@ -20,7 +20,11 @@ class AnswerDecoder final : public FrameDecoder {
 
   Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const override {
     const Verdict verdict = lengths_.Inspect(bytes, seen_bytes);
-    if (verdict.kind != Kind::kInvalid || !absl::StartsWith(bytes, "\x15\x03")) return verdict;
+    if (verdict.kind != Kind::kInvalid) return verdict;
+    if (absl::StartsWith(bytes, "HTTP")) {
+      return Verdict::Invalid("the port speaks HTTP; name a port of the broker's listeners");
+    }
+    if (!absl::StartsWith(bytes, "\x15\x03")) return verdict;
     return Verdict::Invalid(
         "the port wants TLS; set security.protocol to SSL or SASL_SSL in a file for "
         "--client_config");

@@ -128,12 +128,23 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "directory_lock",
+    srcs = ["directory_lock.cc"],
+    hdrs = ["directory_lock.h"],
+    deps = [
+        "//engine/base:unique_fd",
+        "//engine/storage/directory:data_directory",
+    ],
+)
+
+gyre_cc_library(
     name = "gyred_doctor",
     srcs = ["gyred_doctor.cc"],
     hdrs = ["gyred_doctor.h"],
     deps = [
         ":broker_server",
         ":config_check",
+        ":directory_lock",
         ":exposure",
         ":gyred_flags",
         ":node_security",
@@ -166,17 +177,16 @@ gyre_cc_library(
     hdrs = ["gyred_takeover.h"],
     deps = [
         ":broker_server",
+        ":directory_lock",
         ":gyred_admin",
         "//engine/base:clock",
         "//engine/base:status_macros",
-        "//engine/base:unique_fd",
         "//engine/broker",
         "//engine/network:socket_server",
         "//engine/network/accept:listen_socket",
         "//engine/process:reexecution",
         "//engine/process:stop_signals",
         "//engine/process:takeover",
-        "//engine/storage/directory:data_directory",
         "//engine/storage/directory:directory_set",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

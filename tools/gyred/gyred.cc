@@ -9,13 +9,11 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -121,14 +119,13 @@ constexpr char kSecondSignal[] =
     "gyred: a second signal: ended without draining and without the clean-stop marker; the next "
     "start recovers the logs\n";
 
-// Returns 0 once a member cannot stay in its cluster. A single node repeats `settle_offer` until
-// that returns true.
+// Returns 0 once a member cannot stay in its cluster.
 int AwaitSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals,
-                absl::FunctionRef<bool()> settle_offer) {
+                gyre::TakeoverOffer& offer) {
   constexpr int64_t kCheckIntervalMs = 250;
   constexpr int64_t kOfferIntervalMs = 1'000;
   if (!server.broker().config().cluster.is_member()) {
-    while (!settle_offer()) {
+    for (; offer.needs_retry(); offer.Retry()) {
       if (const int signal = signals.WaitFor(kOfferIntervalMs); signal != 0) return signal;
     }
     return signals.Wait();
@@ -140,8 +137,8 @@ int AwaitSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals,
 }
 
 void ServeUntilSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals,
-                      absl::FunctionRef<bool()> settle_offer) {
-  while (const int signal = AwaitSignal(server, signals, settle_offer)) {
+                      gyre::TakeoverOffer& offer) {
+  while (const int signal = AwaitSignal(server, signals, offer)) {
     if (signals.Asks(signal)) {
       LOG(INFO) << "signal " << signal << ": draining";
       return;
@@ -285,26 +282,14 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   live_flags.OnServing();
   admin.OnServing(server);
   PrintEndpoints(server);
-  std::unique_ptr<gyre::TakeoverPoint> point;
-  const auto offer = [&]() -> absl::Status {
-    // A successor's commit is as good as a signal.
-    GYRE_ASSIGN_OR_RETURN(point, gyre::OfferTakeover(options, server, admin, start->serves_again,
-                                                     [] { kill(getpid(), SIGTERM); }));
-    return absl::OkStatus();
-  };
-  status = offer();
-  LOG_IF(WARNING, !status.ok()) << "this process cannot be taken over: " << status.message();
+  // A successor's commit is as good as a signal.
+  gyre::TakeoverOffer offer(options, server, admin, start->serves_again,
+                            [] { kill(getpid(), SIGTERM); });
   LogIfFailed(manager.Ready());
   if (takeover.has_value()) takeover->Serves();
 
-  // A full disk may have refused the socket's file. Another process's socket is left to that
-  // process.
-  ServeUntilSignal(server, signals, [&] {
-    if (status.ok() || absl::IsAlreadyExists(status)) return true;
-    status = offer();
-    LOG_IF(INFO, status.ok()) << "this process can be taken over now";
-    return false;
-  });
+  ServeUntilSignal(server, signals, offer);
+  gyre::TakeoverPoint* const point = offer.point();
   if (point != nullptr) {
     point->Refuse(
         absl::StrCat("process ", getpid(), " is already stopping; start again when it has ended"));

@@ -26,6 +26,7 @@
 #include "gflags/gflags.h"
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/config_check.h"
+#include "tools/gyred/directory_lock.h"
 #include "tools/gyred/doctor/controllers.h"
 #include "tools/gyred/doctor/facts.h"
 #include "tools/gyred/doctor/finding.h"
@@ -85,12 +86,13 @@ Facts Gather(const BrokerServerOptions& options) {
   for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
     facts.disks.push_back(GatherDisk(path, options.broker.directory.min_free_bytes));
   }
+  facts.is_directory_locked = IsDirectoryLocked(MetadataDirectoryOf(options));
   HostNames hosts;
   int broker_pid = 0;
   for (const ListenerOptions& listener : options.network.listeners) {
     const ListenerFacts& found = facts.listeners.emplace_back(
         GatherListener(listener.endpoint, listener.advertised_host, hosts));
-    if (found.is_served_by_gyred()) broker_pid = found.holder.pid;
+    if (facts.IsServedByThisBroker(found)) broker_pid = found.holder.pid;
   }
   if (options.admin.enabled) facts.listeners.push_back(GatherListener(options.admin.endpoint));
   facts.process = GatherProcess(broker_pid);

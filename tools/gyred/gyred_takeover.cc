@@ -1,6 +1,5 @@
 #include "tools/gyred/gyred_takeover.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 
 #include <algorithm>
@@ -12,13 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/unique_fd.h"
 #include "engine/broker/broker.h"
 #include "engine/network/socket_server.h"
 #include "engine/process/reexecution.h"
-#include "engine/storage/directory/data_directory.h"
 #include "engine/storage/directory/directory_set.h"
 #include "glog/logging.h"
+#include "tools/gyred/directory_lock.h"
 
 namespace gyre {
 namespace {
@@ -64,20 +62,11 @@ absl::Status NoTaker(const BrokerServerOptions& options, const Endpoint& endpoin
       pid, " and start without --takeover"));
 }
 
-// Without taking it, which would keep a process from it that starts.
-bool IsLocked(const std::string& path) {
-  const UniqueFd fd(open(path.c_str(), O_RDWR | O_CLOEXEC));
-  struct flock lock = {};
-  lock.l_type = F_WRLCK;
-  lock.l_whence = SEEK_SET;
-  return fd.valid() && fcntl(fd.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-}
-
 }  // namespace
 
 absl::Status WithHolder(const BrokerServerOptions& options, absl::Status status) {
   const std::string directory = MetadataDirectoryOf(options);
-  if (!absl::IsAlreadyExists(status) || !IsLocked(DataDirectory::LockPathOf(directory))) {
+  if (!absl::IsAlreadyExists(status) || !IsDirectoryLocked(directory)) {
     return status;
   }
   return absl::AlreadyExistsError(absl::StrCat(
@@ -118,7 +107,7 @@ absl::StatusOr<std::optional<Takeover>> BeginTakeover(const BrokerServerOptions&
   }
   for (const std::string& omitted :
        DirectorySet::FindOmitted(FileSystem::Real(), DirectorySetOptionsOf(options.broker))) {
-    if (!IsLocked(DataDirectory::LockPathOf(omitted))) continue;
+    if (!IsDirectoryLocked(omitted)) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "--takeover: process ", takeover->pid(), " has partitions in ", omitted,
         ", which would go offline. It serves on; name that directory in --log_dirs, or stop "
@@ -152,33 +141,43 @@ absl::StatusOr<TakenSockets> SocketsFor(const BrokerServerOptions& options,
   return taken;
 }
 
-absl::StatusOr<std::unique_ptr<TakeoverPoint>> OfferTakeover(const BrokerServerOptions& options,
-                                                             BrokerServer& server,
-                                                             GyredAdmin& admin, bool serves_again,
-                                                             std::function<void()> on_commit) {
-  TakeoverPoint::Options point;
-  point.path = TakeoverSocketOf(options);
-  point.terms = TermsOf(options);
-  point.drain_timeout_ms = [&server] { return server.drain_timeout_ms(); };
-  point.on_commit = std::move(on_commit);
+TakeoverOffer::TakeoverOffer(const BrokerServerOptions& options, BrokerServer& server,
+                             GyredAdmin& admin, bool serves_again,
+                             std::function<void()> on_commit) {
+  options_.path = TakeoverSocketOf(options);
+  options_.terms = TermsOf(options);
+  options_.drain_timeout_ms = [&server] { return server.drain_timeout_ms(); };
+  options_.on_commit = std::move(on_commit);
   if (serves_again) {
-    point.refuse_until_ns = Clock::Real().NowNs() + kNextSuccessorNs;
-    point.refusal =
+    options_.refuse_until_ns = Clock::Real().NowNs() + kNextSuccessorNs;
+    options_.refusal =
         "the successor before this one ended before it served; find out why, and try again a "
         "minute after that";
   }
   if (options.broker.config.cluster.is_member()) {
-    point.refuse_until_ns = INT64_MAX;
-    point.refusal = kNoTakeoverInCluster;
+    options_.refuse_until_ns = INT64_MAX;
+    options_.refusal = kNoTakeoverInCluster;
   }
-  point.sockets = [&server, &admin]() -> absl::StatusOr<std::vector<ListenSocket>> {
+  options_.sockets = [&server, &admin]() -> absl::StatusOr<std::vector<ListenSocket>> {
     GYRE_ASSIGN_OR_RETURN(std::vector<ListenSocket> sockets,
                           server.network().DuplicateListenSockets());
     GYRE_ASSIGN_OR_RETURN(std::vector<ListenSocket> pages, admin.DuplicateListenSockets());
     std::move(pages.begin(), pages.end(), std::back_inserter(sockets));
     return sockets;
   };
-  return TakeoverPoint::Open(std::move(point), Clock::Real());
+  point_ = TakeoverPoint::Open(options_, Clock::Real());
+  LOG_IF(WARNING, !point_.ok()) << "this process cannot be taken over: "
+                                << point_.status().message();
+}
+
+bool TakeoverOffer::needs_retry() const {
+  // Another process's socket is left to that process.
+  return !point_.ok() && !absl::IsAlreadyExists(point_.status());
+}
+
+void TakeoverOffer::Retry() {
+  point_ = TakeoverPoint::Open(options_, Clock::Real());
+  LOG_IF(INFO, point_.ok()) << "this process can be taken over now";
 }
 
 void StandBy(const BrokerServerOptions& options, TakeoverPoint& point, const StopSignals& signals,

@@ -5,6 +5,7 @@
 #ifndef GYRE_TOOLS_GYRED_GYRED_TAKEOVER_H_
 #define GYRE_TOOLS_GYRED_GYRED_TAKEOVER_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -41,13 +42,26 @@ absl::StatusOr<TakenSockets> SocketsFor(const BrokerServerOptions& options,
 // told by the data directory's lock: a process that starts or ends cannot be taken over.
 absl::Status WithHolder(const BrokerServerOptions& options, absl::Status status);
 
-// Offers the sockets of both; `on_commit` as TakeoverPoint's. An error is no reason not to serve.
-// `serves_again`: a successor has just ended before it served; others are refused for a while, so
-// that one which is started again and again does not interrupt the service as often.
-absl::StatusOr<std::unique_ptr<TakeoverPoint>> OfferTakeover(const BrokerServerOptions& options,
-                                                             BrokerServer& server,
-                                                             GyredAdmin& admin, bool serves_again,
-                                                             std::function<void()> on_commit);
+// The offer of the broker's and the admin port's sockets to a successor. An offer that fails is
+// logged, and is no reason not to serve.
+class TakeoverOffer {
+ public:
+  // `on_commit` as TakeoverPoint's. `serves_again`: a successor has just ended before it served;
+  // others are refused for a while, so that one which is started again and again does not
+  // interrupt the service as often.
+  TakeoverOffer(const BrokerServerOptions& options, BrokerServer& server, GyredAdmin& admin,
+                bool serves_again, std::function<void()> on_commit);
+
+  // True while the offer has failed for a cause that may pass, such as a full disk.
+  bool needs_retry() const;
+  void Retry();
+  // Null unless the offer stands.
+  TakeoverPoint* point() const { return point_.ok() ? point_->get() : nullptr; }
+
+ private:
+  TakeoverPoint::Options options_;
+  absl::StatusOr<std::unique_ptr<TakeoverPoint>> point_;
+};
 
 // When all is released: stands by until the successor serves, and returns. If that ends
 // before it does, executes the program again with `arguments`, so that it serves again.

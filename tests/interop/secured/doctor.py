@@ -3,6 +3,7 @@ import resource
 import socket
 import subprocess
 
+from brokers import fixed_port
 from harness import Gyred, check, check_equal, run_command
 from io_backend import limit_locked_memory
 from volumes import Volume, make_ext4
@@ -81,6 +82,13 @@ def a_running_broker_is_judged_by_its_own_limits(site):
         check_in("the port is taken", examine(site, address=f"127.0.0.1:{other.getsockname()[1]}"))
 
 
+def another_broker_with_the_port_or_the_directory_is_found(site):
+    with plain_broker(site, name="other") as other:
+        check_in("PROBLEM  listener", examine(site, address=f"127.0.0.1:{other.port}"))
+    with plain_broker(site):
+        check_in("WARNING  data directory: a process has the directory", examine(site))
+
+
 def wrong_flags_end_with_one(site):
     for flags, words in [(["--doctor"], "--log_dirs"), (["--doctor", "--bootstrap=9092"], "HOST:PORT"),
                          (["--client_config=x"], "need --doctor"), (["--doctor", "--client_config=x"], "--bootstrap")]:
@@ -109,6 +117,12 @@ def wrong_addresses_are_named(site):
         for port, words in [(closed.getsockname()[1], "--advertised_listeners"), (other.port, "another cluster")]:
             with plain_broker(site, f"--advertised_listeners=PLAINTEXT://127.0.0.1:{port}") as broker:
                 check_fails_at("advertised address", words, visit(site, broker.port))
+
+
+def an_admin_port_is_named(site):
+    port = fixed_port()
+    with plain_broker(site, f"--admin_listener=127.0.0.1:{port}"):
+        check_fails_at("versions", "the port speaks HTTP", visit(site, port))
 
 
 def a_wrong_protocol_is_named(site):
@@ -157,6 +171,7 @@ def a_missing_right_gets_its_command(site):
 
 
 ALL = [the_machine_is_examined_and_left_as_it_is, an_ext4_without_a_journal_gets_a_warning, lowered_limits_are_found,
+       another_broker_with_the_port_or_the_directory_is_found, an_admin_port_is_named,
        a_running_broker_is_judged_by_its_own_limits, wrong_flags_end_with_one,
        a_round_trip_names_its_steps_and_leaves_no_topic, a_failed_produce_leaves_no_topic, wrong_addresses_are_named,
        a_wrong_protocol_is_named, wrong_credentials_are_named, the_certificate_must_be_trusted_and_name_each_address,

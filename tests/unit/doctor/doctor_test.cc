@@ -234,6 +234,10 @@ TEST_F(JudgementTest, AnAddressMustBeFreeOrTheBrokersOwn) {
   ExpectProblem("java");
   machine_.listener.holder = {
       .kind = Kind::kProcess, .pid = 7, .program = "gyred", .listens = true};
+  ExpectProblem("that broker's --log_dirs");
+  machine_.listener.holder = {
+      .kind = Kind::kProcess, .pid = 7, .program = "gyred", .listens = true};
+  machine_.is_directory_locked = true;
   ExpectHealth();
   machine_.listener.holder.kind = Kind::kOtherUser;
   ExpectWarning("with sudo");

@@ -92,20 +92,22 @@ struct ListenerFacts {
   bool advertised_by_flag = false;
   absl::Status advertised_look_up;
   bool advertises_loopback = false;
-
-  bool is_served_by_gyred() const {
-    return holder.kind == AddressHolder::Kind::kProcess && holder.listens &&
-           holder.program == "gyred";
-  }
 };
 
 struct Facts {
+  bool IsServedByThisBroker(const ListenerFacts& listener) const {
+    const AddressHolder& holder = listener.holder;
+    return is_directory_locked && holder.kind == AddressHolder::Kind::kProcess && holder.listens &&
+           holder.program == "gyred";
+  }
+
   absl::Status config;                 // as --check_config finds it
   std::vector<std::string> exposures;  // the listeners that are open to strangers, in words
   KernelFacts kernel;
   ProcessFacts process;
   std::vector<DiskFacts> disks;
   std::vector<ListenerFacts> listeners;
+  bool is_directory_locked = false;  // a process has the directory of the metadata log
 };
 
 }  // namespace gyre::doctor

@@ -380,23 +380,34 @@ void JudgeAdvertisedHost(const ListenerFacts& listener, Subject& subject) {
   subject.OtherwiseOk(StrCat(sent, listener.is_loopback ? "; only this machine can connect" : ""));
 }
 
-void JudgeListener(const ListenerFacts& listener, Subject subject) {
+void JudgeListener(const ListenerFacts& listener, bool is_served, Subject subject) {
   if (!listener.bindable.ok()) {
     subject.Problem(StrCat("the address cannot be bound: ", listener.bindable.message()),
                     "gyred cannot start", "choose an address from: ip -brief address");
   }
   const AddressHolder& holder = listener.holder;
-  if (holder.kind != AddressHolder::Kind::kNobody && !listener.is_served_by_gyred()) {
+  if (holder.kind != AddressHolder::Kind::kNobody && !is_served) {
     const bool is_known = holder.kind == AddressHolder::Kind::kProcess;
-    subject.Add(
-        is_known ? Severity::kProblem : Severity::kWarning,
-        StrCat("the port is taken: ", holder.ToString()),
-        is_known ? "gyred cannot start"
-                 : "the holder may be this broker, or a program that prevents its start",
-        is_known ? "stop that program, or choose another port" : "run the doctor with sudo");
+    subject.Add(is_known ? Severity::kProblem : Severity::kWarning,
+                StrCat("the port is taken: ", holder.ToString()),
+                is_known ? "gyred cannot start"
+                         : "the holder may be this broker, or a program that prevents its start",
+                is_known ? "stop that program, or choose another port; to examine a running gyred, "
+                           "give the doctor that broker's --log_dirs"
+                         : "run the doctor with sudo");
   }
   if (!listener.advertised_host.empty()) JudgeAdvertisedHost(listener, subject);
-  subject.OtherwiseOk(listener.is_served_by_gyred() ? "gyred listens there" : "the port is free");
+  subject.OtherwiseOk(is_served ? "gyred listens there" : "the port is free");
+}
+
+void JudgeLock(const Facts& facts, Subject subject) {
+  const auto is_free = [](const ListenerFacts& listener) {
+    return listener.holder.kind == AddressHolder::Kind::kNobody;
+  };
+  if (!facts.is_directory_locked || !absl::c_all_of(facts.listeners, is_free)) return;
+  subject.Warn("a process has the directory, but none of these ports",
+               "gyred cannot start beside that process",
+               "stop that process first, or choose other --log_dirs");
 }
 
 }  // namespace
@@ -413,11 +424,13 @@ Findings Judge(const Facts& facts, const Needs& needs) {
   JudgeSwap(facts.kernel, {"swap", findings});
   JudgeClock(facts.kernel, {"clock", findings});
   JudgeTcp(facts.kernel, needs, {"TCP", findings});
+  JudgeLock(facts, {"data directory", findings});
   for (const DiskFacts& disk : facts.disks) {
     JudgeDisk(disk, facts.disks, {StrCat("disk ", disk.path), findings});
   }
   for (const ListenerFacts& listener : facts.listeners) {
-    JudgeListener(listener, {StrCat("listener ", listener.endpoint.ToString()), findings});
+    JudgeListener(listener, facts.IsServedByThisBroker(listener),
+                  {StrCat("listener ", listener.endpoint.ToString()), findings});
   }
   return findings;
 }
