@@ -258,6 +258,11 @@ absl::Status Broker::OpenLogs() {
   } else if (count > 0) {
     LOG(INFO) << "recovered " << count << " logs after an unclean stop";
   }
+  if (logs_->has_lost_records() && directories_.last_broker_epoch() >= 0) {
+    LOG_IF(WARNING, config_.cluster.is_member())
+        << "a log has lost records since the clean stop, so this start counts as unclean";
+    directories_.lacks_records = true;
+  }
   replicas_.SetLogManager(logs_.get());
   return absl::OkStatus();
 }

@@ -62,6 +62,7 @@ gyre_cc_library(
         "//engine/storage/directory:foreign_entry",
         "//engine/storage/directory:future_name",
         "//engine/storage/directory:offset_checkpoint",
+        "//engine/storage/directory:partition_inventory",
         "//engine/storage/directory:retired_name",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:log_checkpoints",

@@ -24,6 +24,7 @@
 #include "engine/concurrent/mutex.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/directory/offset_checkpoint.h"
+#include "engine/storage/directory/partition_inventory.h"
 #include "engine/storage/directory/topic_partition.h"
 #include "engine/storage/log/log_checkpoints.h"
 #include "engine/storage/log/log_config.h"
@@ -42,17 +43,10 @@ using LogRef = std::shared_ptr<PartitionLog>;
 class LogDirectory final : private LogCheckpoints {
  public:
   // The findings of Scan, from which the logs are opened.
-  struct Contents {
-    // Takes over the checkpoints of the partitions that an operator moved here from `other`.
-    void AdoptMovedFrom(Contents& other);
+  struct Contents : PartitionInventory {
     // Includes the partitions with a recovery point but no directory, which will be offline.
     std::set<TopicPartition> ToOpen() const;
 
-    std::set<TopicPartition> found;
-    // The clean-stop marker of this directory says nothing about these partitions.
-    std::set<TopicPartition> moved_here;
-    OffsetMap recovery_points;
-    OffsetMap log_starts;
     OffsetMap cleaned_offsets;
     OffsetMap high_watermarks;
     LogSummaries summaries;
@@ -187,6 +181,7 @@ class LogDirectory final : private LogCheckpoints {
   PartitionLogOptions log_options_;
   const int thread_count_;
   std::vector<std::string> found_futures_;  // set by the start
+  std::set<wal::PartitionId> deleted_ids_;  // of the deletions that Scan has finished
   bool is_wal_kept_ = false;                // set by the start
   int64_t probed_offline_count_ = 0;        // Only CheckDisk uses this count.
   // Relaxed: no other data depends on these values.

@@ -37,17 +37,6 @@ bool HasLackedRoom(const PartitionLog& log) {
 
 }  // namespace
 
-void LogDirectory::Contents::AdoptMovedFrom(Contents& other) {
-  for (const TopicPartition& partition : found) {
-    if (other.found.contains(partition)) continue;
-    auto point = other.recovery_points.extract(partition);
-    auto start = other.log_starts.extract(partition);
-    if (!recovery_points.insert(std::move(point)).inserted) continue;
-    log_starts.insert(std::move(start));
-    moved_here.insert(partition);
-  }
-}
-
 std::set<TopicPartition> LogDirectory::Contents::ToOpen() const {
   std::set<TopicPartition> partitions = found;
   for (const auto& [partition, offset] : recovery_points) {
@@ -88,6 +77,8 @@ absl::StatusOr<LogDirectory::Contents> LogDirectory::Scan() {
                    << " is named like a partition but holds no log; it is left alone";
     } else if (is_deleted) {
       deleted.push_back(name);
+      if (const auto log = ParseRetiredName(name))
+        deleted_ids_.insert({log->topic_id, log->partition});
     } else if (partition.has_value()) {
       contents.found.insert(*std::move(partition));
     }
@@ -146,7 +137,7 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
   }
   // A crash in the middle of Create: nobody was told that this partition exists.
   if (!log->is_offline() && log->topic_id().is_zero() && log->log_end_offset() == 0 &&
-      !log->has_set_aside()) {
+      !log->has_set_aside() && !log->had_metadata_snapshot()) {
     return log->RemoveFiles();
   }
   // An offset beyond the end belongs to other records, so the log is compacted from its start.
@@ -180,7 +171,8 @@ void LogDirectory::SyncUnlessUnchanged(const Contents& contents) {
 absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accepts_damage) {
   std::vector<LogRef> own_first = All();
   own_first.insert(own_first.end(), all.begin(), all.end());
-  GYRE_ASSIGN_OR_RETURN(WalReplay replay, gyre::ReplayWal(directory_, own_first, SyncThreads()));
+  GYRE_ASSIGN_OR_RETURN(WalReplay replay,
+                        gyre::ReplayWal(directory_, own_first, deleted_ids_, SyncThreads()));
   // Going on could give the offsets of acknowledged records to new records.
   if (!replay.found.damage.empty() && !accepts_damage) {
     return absl::DataLossError(absl::StrCat(
@@ -250,8 +242,9 @@ std::vector<LogRef> LogDirectory::OpenWaitingLogs() {
 absl::Status LogDirectory::ReplayKeptWal(const std::vector<LogRef>& reopened) {
   if (!is_wal_kept_) return absl::OkStatus();
   // A log that misses an entry has gone offline, and the file stays for the next start anyway.
-  GYRE_ASSIGN_OR_RETURN(const WalReplay replay, gyre::ReplayWal(directory_, reopened, SyncThreads(),
-                                                                ReplayScope::kSomeLogs));
+  GYRE_ASSIGN_OR_RETURN(
+      const WalReplay replay,
+      gyre::ReplayWal(directory_, reopened, deleted_ids_, SyncThreads(), ReplayScope::kSomeLogs));
   const std::vector<std::string>& damage = replay.found.damage;
   return damage.empty() ? absl::OkStatus() : absl::DataLossError(damage.front());
 }

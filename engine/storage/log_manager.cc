@@ -135,6 +135,9 @@ absl::Status LogManager::OpenAll() {
     if (!replayed.ok()) directory->Fail(replayed);
   }
   for (size_t i = 0; i < directories_.size(); ++i) {
+    if (directories_[i]->data().was_clean_stop() && !ReachesItsEnds(contents[i].summaries)) {
+      has_lost_records_ = true;
+    }
     if (!directories_[i]->failure().ok()) continue;
     const absl::Status written = directories_[i]->FinishOpen(contents[i]);
     LOG_IF(WARNING, !written.ok()) << written;
@@ -142,6 +145,14 @@ absl::Status LogManager::OpenAll() {
   }
   for (const LogRef& log : all) recovered_log_count_ += log->was_recovered() ? 1 : 0;
   return directories_.front()->failure();
+}
+
+bool LogManager::ReachesItsEnds(const LogSummaries& summaries) const {
+  return absl::c_all_of(summaries, [&](const auto& summary) {
+    const LogRef log = Find(TopicPartition::Parse(summary.first).value_or(TopicPartition()));
+    return (log == nullptr ? 0 : log->log_end_offset()) >=
+           summary.second.segments.back().end_offset;
+  });
 }
 
 void LogManager::OpenLogs(const std::vector<LogDirectory::Contents>& contents) {

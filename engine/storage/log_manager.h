@@ -183,6 +183,8 @@ class LogManager {
   Flusher& always_durable_flusher() { return always_durable_flusher_; }
   // Logs whose tail was truncated, or whose index was rebuilt, by Open.
   int recovered_log_count() const { return recovered_log_count_; }
+  // The start found a log shorter than the clean stop left it, or not at all, as after a restore.
+  bool has_lost_records() const { return has_lost_records_; }
 
  private:
   LogManager(absl::Span<DataDirectory* const> directories, const LogManagerOptions& options);
@@ -195,6 +197,7 @@ class LogManager {
   absl::Status OpenAll();
   // Calls `remove` once for each directory that has any of `logs`.
   absl::Status RemoveLogs(absl::Span<const LogRef> logs, Removal remove);
+  bool ReachesItsEnds(const LogSummaries& summaries) const;
   void OpenLogs(const std::vector<LogDirectory::Contents>& contents);
   // As Find, but first sets aside the outdated copies that other directories have.
   absl::StatusOr<LogRef> FindOnlyCopy(const TopicPartition& topic_partition, const Uuid& topic_id,
@@ -218,6 +221,7 @@ class LogManager {
   Flusher flusher_;
   Flusher always_durable_flusher_;
   int recovered_log_count_ = 0;
+  bool has_lost_records_ = false;
   std::vector<std::unique_ptr<LogDirectory>> directories_;
   // Logs are made on several threads at once, and each choice must count the earlier choices.
   Mutex placement_mutex_;

@@ -21,7 +21,8 @@ namespace {
 std::string WhyUnmatched(const wal::Entry& first, const PartitionLog* log) {
   if (log == nullptr) {
     return absl::StrCat("of partition ", first.id.partition, " of topic id ",
-                        first.id.topic_id.ToString(), ", which no data directory has");
+                        first.id.topic_id.ToString(),
+                        ", which no data directory has; another broker may have deleted it");
   }
   const std::string name = log->topic_partition().ToString();
   if (first.base_offset <= log->log_end_offset()) {
@@ -81,8 +82,8 @@ class AsideFile {
 class Replayer {
  public:
   Replayer(DataDirectory& directory, absl::Span<const std::shared_ptr<PartitionLog>> logs,
-           ReplayScope scope)
-      : directory_(directory), scope_(scope) {
+           const std::set<wal::PartitionId>& deleted, ReplayScope scope)
+      : directory_(directory), deleted_(deleted), scope_(scope) {
     for (const std::shared_ptr<PartitionLog>& log : logs) {
       // A log that failed before it knew its topic id may be any topic's.
       if (log->is_offline() || !log->topic_id().is_zero()) {
@@ -95,6 +96,7 @@ class Replayer {
 
   void Visit(const wal::Entry& entry) {
     PartitionLog* log = Find(entry.id);
+    if (log == nullptr && deleted_.contains(entry.id)) return;
     if (log == nullptr) log = Recognize(entry);
     if (log == nullptr) log = Find({Uuid(), entry.id.partition});
     if (log == nullptr && scope_ == ReplayScope::kSomeLogs) return;
@@ -166,6 +168,7 @@ class Replayer {
   }
 
   DataDirectory& directory_;
+  const std::set<wal::PartitionId>& deleted_;
   const ReplayScope scope_;
   std::map<wal::PartitionId, PartitionLog*> logs_;
   std::vector<PartitionLog*> without_id_;
@@ -181,8 +184,9 @@ class Replayer {
 
 absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
                                     absl::Span<const std::shared_ptr<PartitionLog>> logs,
-                                    ThreadRange threads, ReplayScope scope) {
-  Replayer replayer(directory, logs, scope);
+                                    const std::set<wal::PartitionId>& deleted, ThreadRange threads,
+                                    ReplayScope scope) {
+  Replayer replayer(directory, logs, deleted, scope);
   GYRE_ASSIGN_OR_RETURN(
       wal::Contents found,
       wal::ReadEntries(directory.file_system(), directory.path(),

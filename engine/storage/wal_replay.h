@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -31,10 +32,12 @@ enum class ReplayScope : uint8_t {
 };
 
 // `logs` are those of all directories, because an operator may have moved a partition. Of two logs
-// with one id the first counts. `threads` sync the logs. Fails as wal::ReadEntries.
+// with one id the first counts. Entries of `deleted` partitions without a log are dropped.
+// `threads` sync the logs. Fails as wal::ReadEntries.
 absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
                                     absl::Span<const std::shared_ptr<PartitionLog>> logs,
-                                    ThreadRange threads, ReplayScope scope = ReplayScope::kAllLogs);
+                                    const std::set<wal::PartitionId>& deleted, ThreadRange threads,
+                                    ReplayScope scope = ReplayScope::kAllLogs);
 
 }  // namespace gyre
 

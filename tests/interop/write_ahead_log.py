@@ -10,6 +10,7 @@ import calls
 import kafka_wire as wire
 from admin_pages import ask
 from harness import Skip, check, check_equal, run_command
+from held_calls import watching
 from live_flags import metric, metrics
 from messages import Client
 from power_cut import (
@@ -313,6 +314,21 @@ def a_moved_partition_gets_its_entries_from_the_old_directory(binary, home):
         check_equal(metric(server, "gyre_log_wal_running"), 2, "running write-ahead logs")
 
 
+def a_deletion_that_a_kill_interrupts_sets_no_record_aside(binary, home):
+    server = broker(binary, [home])
+    with watching(server, "fsync") as syncs, Client(server.port) as client:
+        orders = Orders(server)
+        await_room(server)
+        orders.produce(client)
+        # The first sync of the directory follows the renames, and precedes the retirement of the entries.
+        syncs.hold()
+        client.begin("DeleteTopics", 5, topic_names=["orders"], timeout_ms=60_000)
+        calls.wait_until(lambda: not any(home.glob("orders-*[0-9]")), "the renames")
+        server.kill()
+    with broker(binary, [home]):
+        check_equal(aside_files(home), [], "records set aside")
+
+
 def a_topic_that_was_made_again_gets_no_old_record(binary, home):
     with broker(binary, [home / "data"]) as server:
         await_room(server)
@@ -402,6 +418,7 @@ ALL = [
     a_file_system_without_direct_io_has_a_working_log,
     a_moved_partition_gets_its_entries_from_the_old_directory,
     a_topic_that_was_made_again_gets_no_old_record,
+    a_deletion_that_a_kill_interrupts_sets_no_record_aside,
     by_default_only_awaited_large_runs_are_written_direct,
     a_consumer_at_the_end_gets_small_appends_without_a_read_of_the_file,
     a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small,

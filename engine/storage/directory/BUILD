@@ -39,6 +39,16 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "partition_inventory",
+    srcs = ["partition_inventory.cc"],
+    hdrs = ["partition_inventory.h"],
+    deps = [
+        ":offset_checkpoint",
+        ":topic_partition",
+    ],
+)
+
+gyre_cc_library(
     name = "retired_name",
     srcs = ["retired_name.cc"],
     hdrs = ["retired_name.h"],

@@ -139,7 +139,7 @@ class Opener {
   void FindAbsent() {
     absent_ = MergeRosters(set_.online);
     for (const auto& directory : set_.online) absent_.erase(directory->directory_id());
-    for (const Uuid& id : options_.lost_ids) set_.has_given_up_directory |= absent_.erase(id) > 0;
+    for (const Uuid& id : options_.lost_ids) set_.lacks_records |= absent_.erase(id) > 0;
   }
 
   absl::Status PutEssentialFirst() {
@@ -211,7 +211,7 @@ class Opener {
         if (path == Normalize(offline.path)) roster[id] = path;
       }
     }
-    set_.has_given_up_directory |= roster.size() < absent_.size();
+    set_.lacks_records |= roster.size() < absent_.size();
     for (const auto& directory : set_.online)
       roster[directory->directory_id()] = Normalize(directory->path());
     if (roster.size() == 1) roster.clear();
@@ -272,7 +272,7 @@ bool DirectorySet::was_clean_stop() const {
 int64_t DirectorySet::last_broker_epoch() const {
   const int64_t epoch = online.front()->last_broker_epoch();
   const auto agrees = [epoch](const auto& each) { return each->last_broker_epoch() == epoch; };
-  return !has_given_up_directory && absl::c_all_of(online, agrees) ? epoch : -1;
+  return !lacks_records && absl::c_all_of(online, agrees) ? epoch : -1;
 }
 
 bool DirectorySet::IsAnyFormatted(FileSystem& file_system, const std::vector<std::string>& paths) {

@@ -2,7 +2,7 @@
 // point of a disk that is not mounted. To tell the two apart, each directory of a set keeps a
 // roster with the ids and paths of all (FORMAT.md).
 //
-// Threads: immutable after Open.
+// Threads: immutable after the start.
 // Owns: the directories.  Borrows: the FileSystem.
 #ifndef GYRE_ENGINE_STORAGE_DIRECTORY_DIRECTORY_SET_H_
 #define GYRE_ENGINE_STORAGE_DIRECTORY_DIRECTORY_SET_H_
@@ -61,15 +61,16 @@ struct DirectorySet {
   static absl::Status CheckPaths(const std::vector<std::string>& paths);
 
   bool was_clean_stop() const;
-  // The broker epoch on which the markers of all online directories agree, or -1. Also -1 once a
-  // directory was given up: the controller must not count on the broker's having all its records.
+  // The broker epoch on which the markers of all online directories agree, or -1. Also -1 with
+  // `lacks_records`: the controller must not count on the broker's having all its records.
   int64_t last_broker_epoch() const;
 
   // Never empty. The first directory holds the essential entry, or is to get it.
   std::vector<std::unique_ptr<DataDirectory>> online;
   std::vector<OfflineDirectory> offline;
-  // A directory of the last start is neither online nor offline.
-  bool has_given_up_directory = false;
+  // A directory of the last start is neither online nor offline. The caller also sets this if it
+  // finds that a log has lost records since the last stop.
+  bool lacks_records = false;
 };
 
 }  // namespace gyre

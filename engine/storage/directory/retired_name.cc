@@ -27,6 +27,15 @@ std::string RetiredName(const TopicPartition& topic_partition, const Uuid& topic
   return absl::StrCat(topic_partition.topic.substr(0, kMaxNameBytes - end.size()), end);
 }
 
+std::optional<RetiredLog> ParseRetiredName(absl::string_view name) {
+  const size_t dot = name.rfind('.');
+  if (dot == absl::string_view::npos) return std::nullopt;
+  const std::optional<TopicPartition> named = TopicPartition::Parse(name.substr(0, dot));
+  const std::optional<Uuid> topic_id = Uuid::Parse(name.substr(dot + 1, Uuid::kTextSize));
+  if (!named.has_value() || !topic_id.has_value()) return std::nullopt;
+  return RetiredLog{*topic_id, named->partition};
+}
+
 bool IsRetiredNameOf(absl::string_view name, const TopicPartition& topic_partition) {
   const size_t dot = name.rfind('.');
   if (dot == absl::string_view::npos) return false;

@@ -10,6 +10,7 @@
 #define GYRE_ENGINE_STORAGE_DIRECTORY_RETIRED_NAME_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -22,6 +23,13 @@ namespace gyre {
 // "-stray".
 std::string RetiredName(const TopicPartition& topic_partition, const Uuid& topic_id,
                         uint64_t number, absl::string_view suffix);
+
+struct RetiredLog {
+  Uuid topic_id;
+  int32_t partition = 0;
+};
+// The names that Kafka makes hold no topic id, and give none or a random one.
+std::optional<RetiredLog> ParseRetiredName(absl::string_view name);
 
 // Whether `name` was made for `topic_partition`.
 bool IsRetiredNameOf(absl::string_view name, const TopicPartition& topic_partition);

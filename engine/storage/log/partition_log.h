@@ -272,6 +272,8 @@ class PartitionLog : public Flushable,
   bool has_set_aside() const { return findings_.has_set_aside; }
   // True when Open found the files as the last clean stop left them.
   bool matches_summary() const { return findings_.matches_summary; }
+  // True for a metadata log that kafka-storage.sh has only formatted, too.
+  bool had_metadata_snapshot() const { return findings_.has_metadata_snapshot; }
   // True when Open found no directory at all: the log is offline, and has no topic id.
   bool is_missing() const { return findings_.is_missing; }
 

@@ -79,6 +79,7 @@ absl::StatusOr<std::vector<int64_t>> LogLoader::ListSegments() {
   std::vector<int64_t> bases;
   for (const std::string& name : names_) {
     if (const auto base = LogSegment::ParseFileName(name, ".log")) bases.push_back(*base);
+    findings_.has_metadata_snapshot |= absl::EndsWith(name, ".checkpoint");
   }
   std::sort(bases.begin(), bases.end());
   for (const std::string& name : names_) {
@@ -115,15 +116,24 @@ absl::Status LogLoader::Load(bool clean, int64_t recovery_point, int64_t log_sta
     GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(path_));
     bases.push_back(base_offset);
   }
+  // Kafka's DeleteRecords raises the recovery point without a sync. No record that a power cut may
+  // take from below that point is missed.
+  const bool may_end_early = recovery_point <= log_start_offset;
   absl::Status status = clean ? LoadClosed(bases) : absl::DataLossError("not closed");
   if (absl::IsDataLoss(status)) {
     // Even a clean stop of Kafka leaves such indexes. Recover warns if records are damaged.
     LOG_IF(INFO, clean) << partition_name_ << ": " << status.message()
                         << "; checking the newest records and rebuilding their indexes";
-    status = Recover(bases, std::max<int64_t>(recovery_point, 0));
+    status = Recover(bases, std::max<int64_t>(recovery_point, 0), may_end_early);
   }
   GYRE_RETURN_IF_ERROR(status);
   const LogSegment::Extent end = segments_.Active()->extent();
+  if (end.end_offset < recovery_point && may_end_early) {
+    LOG(INFO) << partition_name_ << ": ends at offset " << end.end_offset
+              << ", among deleted records; it begins anew at offset " << log_start_offset;
+    GYRE_RETURN_IF_ERROR(RemoveSegments());
+    return Load(/*clean=*/false, recovery_point, log_start_offset);
+  }
   // Going on would give the offsets of acknowledged records to new records.
   if (end.end_offset < recovery_point) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -142,6 +152,15 @@ absl::Status LogLoader::Load(bool clean, int64_t recovery_point, int64_t log_sta
   const absl::Status written = epochs_.Persist(file_system_, LeaderEpochCache::PathIn(path_));
   // The next recovery would give new batches to a lost epoch that stayed in the file.
   return has_lost_epochs ? written : OkIfOutOfSpace(written);
+}
+
+absl::Status LogLoader::RemoveSegments() {
+  // ListSegments removes the indexes that are left.
+  for (const LogSegmentRef& segment : segments_.All()) {
+    GYRE_RETURN_IF_ERROR(file_system_.Remove(segment->file()->path()));
+  }
+  // A new segment behind an old one would make the old one a finished segment.
+  return file_system_.SyncDirectory(path_);
 }
 
 absl::StatusOr<SegmentScan> LogLoader::Rescan(LogSegment& segment, int64_t recovery_point,
@@ -267,7 +286,8 @@ absl::Status LogLoader::LoadClosed(const std::vector<int64_t>& bases) {
   return absl::OkStatus();
 }
 
-absl::Status LogLoader::Recover(const std::vector<int64_t>& bases, int64_t recovery_point) {
+absl::Status LogLoader::Recover(const std::vector<int64_t>& bases, int64_t recovery_point,
+                                bool may_end_early) {
   std::vector<LogSegmentRef> segments;
   size_t used = 0;
   for (bool ends_here = false; used < bases.size() && !ends_here; ++used) {
@@ -287,7 +307,8 @@ absl::Status LogLoader::Recover(const std::vector<int64_t>& bases, int64_t recov
     findings_.first_producer_offset =
         std::min(findings_.first_producer_offset, scan.first_producer_offset);
     if (!scan.damage.empty()) {
-      if (scan.end_offset < recovery_point) {
+      const bool is_torn_end = is_last && (scan.is_padding || scan.is_unfinished);
+      if (scan.end_offset < recovery_point && !(may_end_early && is_torn_end)) {
         return absl::FailedPreconditionError(
             absl::StrCat(scan.damage, "; it was synced up to offset ", recovery_point,
                          ", so no crash explains this"));

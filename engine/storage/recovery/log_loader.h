@@ -29,6 +29,7 @@ struct LoadFindings {
   bool has_set_aside = false;  // bytes that might be records went to an ".aside" file
   bool is_missing = false;     // there is no directory at all
   bool matches_summary = false;
+  bool has_metadata_snapshot = false;
   // The first batch with a producer id among the recovered batches.
   int64_t first_producer_offset = INT64_MAX;
   // The first marker among the batches whose ".txnindex" may be as incomplete as their other
@@ -67,7 +68,10 @@ class LogLoader {
   // not end with a whole batch.
   absl::Status LoadActive(LogSegment& segment);
   absl::Status LoadClosed(const std::vector<int64_t>& bases);
-  absl::Status Recover(const std::vector<int64_t>& bases, int64_t recovery_point);
+  // With `may_end_early`, the last segment may have a torn end below the recovery point.
+  absl::Status Recover(const std::vector<int64_t>& bases, int64_t recovery_point,
+                       bool may_end_early);
+  absl::Status RemoveSegments();
   // Rebuilds the indexes from a batch below `recovery_point` on, or from the start.
   absl::StatusOr<SegmentScan> Rescan(LogSegment& segment, int64_t recovery_point = 0,
                                      bool is_last = false);

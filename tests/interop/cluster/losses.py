@@ -87,18 +87,21 @@ def a_lost_disk_is_refilled_and_the_controller_hears_of_the_loss(site):
         check_refills()
 
 
-def a_replica_that_was_removed_by_hand_is_copied_anew(site):
+def a_replica_that_was_removed_by_hand_is_copied_anew_and_makes_the_start_unclean(site):
     with scripted_cluster(site, "gyred gyred") as (controller, cluster):
         broker = cluster[1]
         fill(cluster, controller)
         broker.stop()
         shutil.rmtree(Path(broker.directory, "orders-0"))
-        Path(broker.directory, ".kafka_cleanshutdown").unlink()
         checkpoint = Path(broker.directory, "recovery-point-offset-checkpoint")
         entries = [line for line in checkpoint.read_text().splitlines()[2:] if not line.startswith("orders 0 ")]
         checkpoint.write_text("\n".join(["0", str(len(entries)), *entries, ""]))
         broker.start()
+        check_equal(controller.requests("BrokerRegistration")[-1]["previous_broker_epoch"], -1, "the clean epoch")
         check_whole(cluster)
+        broker.stop()
+        broker.start()
+        check(controller.requests("BrokerRegistration")[-1]["previous_broker_epoch"] >= 0, "an unclean start")
 
 
 def an_unclean_election_saves_the_partitions_whose_last_replica_in_sync_is_lost(site):
@@ -198,7 +201,7 @@ def replicas_that_a_snapshot_or_a_start_lacks_are_kept(site):
 
 def register(suite):
     suite.add(a_lost_disk_is_refilled_and_the_controller_hears_of_the_loss,
-              a_replica_that_was_removed_by_hand_is_copied_anew,
+              a_replica_that_was_removed_by_hand_is_copied_anew_and_makes_the_start_unclean,
               controllers_that_were_formatted_anew_are_refused, replicas_that_a_snapshot_or_a_start_lacks_are_kept)
     suite.add(an_eligible_replica_is_not_elected_without_its_disk,
               an_unclean_election_saves_the_partitions_whose_last_replica_in_sync_is_lost, long=True)
