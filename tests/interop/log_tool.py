@@ -18,8 +18,10 @@ import backup
 import calls
 import kafka_wire as wire
 import log_tool_wal
+import run_cluster
 import several_disks
 from clients import CODECS, kcat
+from cluster.scripted_controller import scripted_cluster
 from harness import Gyred, Runner, check, check_equal, run_command
 from installed import kafka_tools
 from log_tool_calls import run
@@ -109,6 +111,23 @@ def gyred_serves_all_whole_batches_after_a_repair(programs, home):
     run(programs, "verify", server.directory, says=["2 offsets have no batch"])
 
 
+def a_repair_leaves_no_gap_in_a_replica_unless_it_is_told_to(programs, home):
+    site = run_cluster.Site(programs.gyred, [], str(home), argparse.Namespace(kafka=False))
+    with scripted_cluster(site, "gyred gyred") as (controller, cluster):
+        for topic, replicas in ("shared", [1, 2]), ("own", [1]):
+            controller.create_topic(topic, [replicas])
+            cluster.produce(topic, [b"value"])
+        cluster[1].stop()
+        data = Path(cluster[1].directory)
+        for topic in "shared", "own":
+            os.truncate(data / f"{topic}-0/{FIRST}.log", 0)
+        run(programs, "repair", data / "own-0")
+        run(programs, "repair", data, code=1, says=["copies the partition from its leader"])
+        (data / "__cluster_metadata-0").rename(home / "on-another-disk")
+        run(programs, "repair", data / "shared-0", code=1, says=["--allow_gaps"])
+        run(programs, "repair", "--allow_gaps", data / "shared-0")
+
+
 def a_partition_that_was_moved_by_hand_is_found_in_the_other_directory(programs, home):
     a, b = several_disks.prepare(programs.gyred, str(home / "disk"))
     run(programs, "dump", a, b, says=["orders-0: log start 0, log end 1; cleanup.policy=delete"])
@@ -180,7 +199,7 @@ def wrong_arguments_end_with_advice(programs, home):
 
 ALL = [dump_prints_the_lines_of_kafka_dump_log, dump_says_why_each_segment_stays,
        a_partition_that_was_moved_by_hand_is_found_in_the_other_directory,
-       verify_finds_an_empty_or_lost_metadata_snapshot,
+       verify_finds_an_empty_or_lost_metadata_snapshot, a_repair_leaves_no_gap_in_a_replica_unless_it_is_told_to,
        gyred_serves_all_whole_batches_after_a_repair, directories_of_kafka_and_earlier_releases_are_sound,
        old_messages_are_found_behind_damage, only_a_terminal_gets_escaped_bytes, wrong_arguments_end_with_advice]
 

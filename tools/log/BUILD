@@ -217,6 +217,7 @@ gyre_cc_library(
         "//engine/fs:file_system",
         "//engine/storage/directory:foreign_entry",
         "//engine/storage/directory:offset_checkpoint",
+        "//engine/storage/directory:partition_inventory",
         "//engine/storage/directory:retired_name",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/segment:log_segment",

@@ -50,6 +50,10 @@ a write-ahead log (.gyre-wal).
            to *.aside files. Name all data directories of the broker.
            The broker must be stopped. A repair may be interrupted and run again.
 
+Flags of repair:
+  --allow_gaps
+      Also drop records of a partition that has replicas on other brokers.
+
 Flags of dump:
 )";
 
@@ -120,8 +124,12 @@ absl::StatusOr<Options> Parse(const std::vector<std::string>& arguments,
       paths.push_back(arguments[i]);
     } else if (options.command == Command::kDump) {
       GYRE_RETURN_IF_ERROR(SetFlag(arguments[i], options));
+    } else if (options.command == Command::kRepair && arguments[i] == "--allow_gaps") {
+      options.allows_gaps = true;
     } else {
-      return absl::InvalidArgumentError(arguments[0] + " takes no flags, but got " + arguments[i]);
+      const char* const but = options.command == Command::kRepair ? " except --allow_gaps" : "";
+      return absl::InvalidArgumentError(
+          absl::StrCat(arguments[0], " takes no flags", but, ", but got ", arguments[i]));
     }
   }
   if (paths.empty()) return absl::InvalidArgumentError(arguments[0] + " needs a path");

@@ -122,13 +122,21 @@ absl::StatusOr<std::string> RestoreLogEnd(FileSystem& file_system,
 }  // namespace
 
 absl::StatusOr<std::string> Repair(FileSystem& file_system, const PartitionDirectory& partition,
-                                   const Finding& finding, int64_t now_ms) {
+                                   const Finding& finding, bool is_replicated, int64_t now_ms) {
   const bool leaves_gap =
       finding.remedy == Remedy::kRewriteSegment || finding.remedy == Remedy::kRestoreLogEnd;
   if (leaves_gap && partition.name == kMetadataPartition) {
     return absl::DataLossError(
         "a gap in the metadata log could drop topics or their retention configs; if the broker "
         "refuses to start, restore this partition from a backup");
+  }
+  if (leaves_gap && is_replicated) {
+    return absl::DataLossError(
+        "a replica with a gap would pass for complete, and spread the gap as a leader. Remove the "
+        "partition's directory, its line in recovery-point-offset-checkpoint, and "
+        ".kafka_cleanshutdown, so that the broker copies the partition from its leader. If no "
+        "other "
+        "broker has the records, repair with --allow_gaps");
   }
   switch (finding.remedy) {
     case Remedy::kRewriteSegment:

@@ -16,8 +16,9 @@
 namespace gyre::log_tool {
 
 // Returns a description of the change. DATA_LOSS, with advice, when the damage must stay.
+// With `is_replicated`, a remedy that leaves a gap in the offsets is refused.
 absl::StatusOr<std::string> Repair(FileSystem& file_system, const PartitionDirectory& partition,
-                                   const Finding& finding, int64_t now_ms);
+                                   const Finding& finding, bool is_replicated, int64_t now_ms);
 
 }  // namespace gyre::log_tool
 

@@ -12,7 +12,6 @@
 #include "tools/log/repair.h"
 #include "tools/log/replay.h"
 #include "tools/log/segment_list.h"
-#include "tools/log/topic_configs.h"
 #include "tools/log/wal_dump.h"
 
 namespace gyre::log_tool {
@@ -162,13 +161,13 @@ absl::Status Session::Check(const Target& target) {
     ++partition_count_;
     const std::string progress = absl::StrCat("partition ", ++number, " of ",
                                               target.partitions.size(), " (", partition.name, ")");
-    Report(CheckPartition(partition, target.file_name, progress));
+    Report(CheckPartition(partition, target, progress));
   }
   return absl::OkStatus();
 }
 
-absl::Status Session::CheckPartition(const PartitionDirectory& partition,
-                                     const std::string& only_file, const std::string& progress) {
+absl::Status Session::CheckPartition(const PartitionDirectory& partition, const Target& target,
+                                     const std::string& progress) {
   if (options_.command == Command::kRepair) {
     GYRE_RETURN_IF_ERROR(FinishInterruptedCompaction(file_system_, partition.path));
   }
@@ -177,12 +176,21 @@ absl::Status Session::CheckPartition(const PartitionDirectory& partition,
         absl::StrCat(progress, ": ", counts_.bytes >> 20, " MiB read so far"));
   };
   GYRE_ASSIGN_OR_RETURN(const std::vector<Finding> findings,
-                        Examine(file_system_, partition, only_file, counts_, show_progress));
-  for (const Finding& finding : findings) GYRE_RETURN_IF_ERROR(Handle(partition, finding));
+                        Examine(file_system_, partition, target.file_name, counts_, show_progress));
+  for (const Finding& finding : findings) GYRE_RETURN_IF_ERROR(Handle(partition, target, finding));
   return absl::OkStatus();
 }
 
-absl::Status Session::Handle(const PartitionDirectory& partition, const Finding& finding) {
+bool Session::IsReplicated(const PartitionDirectory& partition, const Target& target) {
+  const std::string directory = MetadataDirectoryOf(target);
+  const TopicConfigs& topics =
+      metadata_.try_emplace(directory, file_system_, directory, options_.of_flags).first->second;
+  const std::vector<int32_t> replicas = topics.ReplicasOf(partition.name);
+  return replicas.empty() ? partition.has_high_watermark : replicas.size() > 1;
+}
+
+absl::Status Session::Handle(const PartitionDirectory& partition, const Target& target,
+                             const Finding& finding) {
   const bool is_note = finding.remedy == Remedy::kNotNeeded;
   for (const std::string& line : finding.lines)
     console_.Print((is_note ? "note: " : "damaged: ") + line);
@@ -190,7 +198,8 @@ absl::Status Session::Handle(const PartitionDirectory& partition, const Finding&
   ++fault_count_;
   if (options_.command != Command::kRepair) return absl::OkStatus();
   const absl::StatusOr<std::string> change =
-      Repair(file_system_, partition, finding, options_.now_ms);
+      Repair(file_system_, partition, finding,
+             !options_.allows_gaps && IsReplicated(partition, target), options_.now_ms);
   if (absl::IsDataLoss(change.status())) {
     console_.Print(absl::StrCat("  not repaired: ", change.status().message()));
     return absl::OkStatus();

@@ -7,6 +7,7 @@
 #define GYRE_TOOLS_LOG_SESSION_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "tools/log/examination.h"
 #include "tools/log/file_dump.h"
 #include "tools/log/target.h"
+#include "tools/log/topic_configs.h"
 #include "tools/log/wal_survey.h"
 
 namespace gyre::log_tool {
@@ -29,6 +31,7 @@ enum class ExitCode : uint8_t { kSound = 0, kDamaged = 1, kFailed = 2 };
 struct Options {
   Command command = Command::kVerify;
   int64_t now_ms = 0;
+  bool allows_gaps = false;  // for repair: also in partitions with other replicas
   // For dump.
   Detail detail = Detail::kSegments;
   std::string metadata_directory;  // empty: a named directory of the target's broker
@@ -67,9 +70,11 @@ class Session {
   void Dump(const Target& target);
   absl::Status DumpFiles(const PartitionDirectory& partition, const std::string& only_file);
   absl::Status Check(const Target& target);
-  absl::Status CheckPartition(const PartitionDirectory& partition, const std::string& only_file,
+  absl::Status CheckPartition(const PartitionDirectory& partition, const Target& target,
                               const std::string& progress);
-  absl::Status Handle(const PartitionDirectory& partition, const Finding& finding);
+  absl::Status Handle(const PartitionDirectory& partition, const Target& target,
+                      const Finding& finding);
+  bool IsReplicated(const PartitionDirectory& partition, const Target& target);
 
   // --- session_wal.cc
   // Returns the number of faults.
@@ -88,6 +93,7 @@ class Session {
   const Options options_;
   std::vector<std::string> data_directories_;      // of all targets
   std::vector<std::vector<std::string>> brokers_;  // the same, grouped
+  std::map<std::string, TopicConfigs> metadata_;   // by directory; read at the first repair
   bool are_targets_complete_ = true;
   Counts counts_;
   int64_t partition_count_ = 0;

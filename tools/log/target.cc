@@ -1,7 +1,6 @@
 #include "tools/log/target.h"
 
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -13,6 +12,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/storage/directory/foreign_entry.h"
 #include "engine/storage/directory/offset_checkpoint.h"
+#include "engine/storage/directory/partition_inventory.h"
 #include "engine/storage/directory/retired_name.h"
 #include "engine/storage/directory/topic_partition.h"
 #include "engine/storage/segment/log_segment.h"
@@ -47,43 +47,42 @@ bool IsDataDirectory(FileSystem& file_system, const std::string& path) {
 
 class Checkpoints {
  public:
+  // Only the partitions among `names` are looked for in `siblings`.
   Checkpoints(FileSystem& file_system, const std::string& directory,
-              const std::vector<std::string>& siblings)
-      : directory_(directory),
-        was_closed_(Has(file_system, directory, ".kafka_cleanshutdown")),
-        recovery_points_(Read(file_system, directory + "/recovery-point-offset-checkpoint")),
-        log_starts_(Read(file_system, directory + "/log-start-offset-checkpoint")),
-        dirty_offsets_(Read(file_system, directory + "/cleaner-offset-checkpoint")) {
-    for (const std::string& sibling : siblings) AdoptMovedFrom(file_system, sibling);
-  }
-
-  const std::vector<std::string>& damage() const { return damage_; }
-  const OffsetMap& recovery_points() const { return recovery_points_; }
-
-  PartitionDirectory Describe(const std::string& path) const {
-    const TopicPartition key = TopicPartition::Parse(NameOf(path)).value_or(TopicPartition());
-    const auto in = [&](const OffsetMap& map) { return map.contains(key) ? map.at(key) : 0; };
-    return {path,
-            NameOf(path),
-            was_closed_ && !moved_here_.contains(key),
-            in(recovery_points_),
-            in(log_starts_),
-            in(dirty_offsets_)};
-  }
-
- private:
-  // As a start does, takes over the offsets of the partitions that were moved here from `sibling`.
-  void AdoptMovedFrom(FileSystem& file_system, const std::string& sibling) {
-    const Checkpoints other(file_system, sibling, {});
-    for (const auto& [key, offset] : other.recovery_points_) {
-      const std::string name = key.ToString();
-      if (Has(file_system, sibling, name) || !Has(file_system, directory_, name)) continue;
-      if (!recovery_points_.emplace(key, offset).second) continue;
-      if (other.log_starts_.contains(key)) log_starts_.emplace(key, other.log_starts_.at(key));
-      moved_here_.insert(key);
+              const std::vector<std::string>& names, const std::vector<std::string>& siblings)
+      : was_closed_(Has(file_system, directory, ".kafka_cleanshutdown")) {
+    inventory_.recovery_points = Read(file_system, directory + "/recovery-point-offset-checkpoint");
+    inventory_.log_starts = Read(file_system, directory + "/log-start-offset-checkpoint");
+    dirty_offsets_ = Read(file_system, directory + "/cleaner-offset-checkpoint");
+    high_watermarks_ =
+        ReadOffsetCheckpoint(file_system, directory + "/replication-offset-checkpoint")
+            .value_or(OffsetMap());
+    for (const std::string& name : names) {
+      const std::optional<TopicPartition> partition = TopicPartition::Parse(name);
+      if (partition.has_value() && Has(file_system, directory, name))
+        inventory_.found.insert(*partition);
+    }
+    for (const std::string& sibling : siblings) {
+      Checkpoints other(file_system, sibling, names, {});
+      inventory_.AdoptMovedFrom(other.inventory_);
     }
   }
 
+  const std::vector<std::string>& damage() const { return damage_; }
+  const OffsetMap& recovery_points() const { return inventory_.recovery_points; }
+
+  PartitionDirectory Describe(const std::string& path) const {
+    const TopicPartition key = TopicPartition::Parse(NameOf(path)).value_or(TopicPartition());
+    return {path,
+            NameOf(path),
+            was_closed_ && !inventory_.moved_here.contains(key),
+            OffsetOr(inventory_.recovery_points, key, 0),
+            OffsetOr(inventory_.log_starts, key, 0),
+            OffsetOr(dirty_offsets_, key, 0),
+            high_watermarks_.contains(key)};
+  }
+
+ private:
   OffsetMap Read(FileSystem& file_system, const std::string& path) {
     absl::StatusOr<OffsetMap> offsets = ReadOffsetCheckpoint(file_system, path);
     if (offsets.ok()) return *std::move(offsets);
@@ -91,19 +90,17 @@ class Checkpoints {
     return {};
   }
 
-  std::vector<std::string> damage_;
-  const std::string directory_;
   const bool was_closed_;
-  OffsetMap recovery_points_;
-  OffsetMap log_starts_;
-  const OffsetMap dirty_offsets_;
-  std::set<TopicPartition> moved_here_;
+  std::vector<std::string> damage_;
+  PartitionInventory inventory_;
+  OffsetMap dirty_offsets_;
+  OffsetMap high_watermarks_;
 };
 
 Target WholeDirectory(FileSystem& file_system, const std::string& path,
                       const std::vector<std::string>& names,
                       const std::vector<std::string>& siblings) {
-  const Checkpoints checkpoints(file_system, path, siblings);
+  const Checkpoints checkpoints(file_system, path, names, siblings);
   Target target = {.path = path, .data_directory = path, .damage = checkpoints.damage()};
   for (const std::string& name : names) {
     const std::string entry = absl::StrCat(path, "/", name);
@@ -136,7 +133,7 @@ Target OnePartition(FileSystem& file_system, const std::string& path, const std:
                    .file_name = file_name};
   if (!IsDataDirectory(file_system, parent)) return target;
   target.data_directory = parent;
-  target.partitions = {Checkpoints(file_system, parent, siblings).Describe(path)};
+  target.partitions = {Checkpoints(file_system, parent, {NameOf(path)}, siblings).Describe(path)};
   return target;
 }
 

@@ -47,6 +47,8 @@ struct PartitionDirectory {
   int64_t recovery_point = 0;
   int64_t log_start_offset = 0;
   int64_t first_dirty_offset = 0;
+  // gyred checkpoints one for a partition with other replicas, and Kafka for every partition.
+  bool has_high_watermark = false;
 };
 
 enum class Scope : uint8_t { kDataDirectory, kPartition, kFile, kWal };

@@ -73,6 +73,14 @@ TopicConfigs::TopicConfigs(FileSystem& file_system, const std::string& data_dire
                            TopicConfigOverrides of_flags)
     : image_(ReadImage(file_system, data_directory)), of_flags_(std::move(of_flags)) {}
 
+std::vector<int32_t> TopicConfigs::ReplicasOf(absl::string_view partition_name) const {
+  if (!image_.ok()) return {};
+  const TopicPartition key = TopicPartition::Parse(partition_name).value_or(TopicPartition());
+  const MetadataImage::TopicPtr topic = (*image_)->FindTopic(key.topic);
+  if (topic == nullptr || key.partition >= std::ssize(topic->partitions)) return {};
+  return topic->partitions[key.partition].replicas;
+}
+
 absl::StatusOr<TopicConfig> TopicConfigs::Of(absl::string_view partition_name) const {
   if (partition_name == kMetadataPartition) {
     return absl::NotFoundError(
@@ -80,16 +88,14 @@ absl::StatusOr<TopicConfig> TopicConfigs::Of(absl::string_view partition_name) c
   }
   GYRE_RETURN_IF_ERROR(image_.status());
   const MetadataImage& image = **image_;
-  const TopicPartition key = TopicPartition::Parse(partition_name).value_or(TopicPartition());
-  const MetadataImage::TopicPtr topic = image.FindTopic(key.topic);
-  if (topic == nullptr || key.partition >= std::ssize(topic->partitions) ||
-      topic->partitions[key.partition].replicas.empty()) {
-    return absl::NotFoundError("the metadata log has no such partition");
-  }
+  const std::vector<int32_t> replicas = ReplicasOf(partition_name);
+  if (replicas.empty()) return absl::NotFoundError("the metadata log has no such partition");
+  const MetadataImage::TopicPtr topic =
+      image.FindTopic(TopicPartition::Parse(partition_name).value_or(TopicPartition()).topic);
   const auto configs_of = [&](const std::string& broker) {
     return ToTopicConfigs(image.ConfigsOf({ConfigResourceType::kBroker, broker}));
   };
-  const int32_t node_id = topic->partitions[key.partition].replicas.front();
+  const int32_t node_id = replicas.front();
   TopicConfigDefaults defaults;
   defaults.of_broker = configs_of(absl::StrCat(node_id));
   defaults.of_cluster = configs_of(kAllBrokersName);

@@ -1,12 +1,14 @@
-// Reads the configs of topics from the files of a metadata log. Opening the log as the broker does
-// would recover the log, and so write to it.
+// Reads the configs and replicas of topics from the files of a metadata log. Opening the log as the
+// broker does would recover the log, and so write to it.
 //
 // Threads: immutable.
 #ifndef GYRE_TOOLS_LOG_TOPIC_CONFIGS_H_
 #define GYRE_TOOLS_LOG_TOPIC_CONFIGS_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -24,6 +26,8 @@ class TopicConfigs {
 
   // The error says why the configs of "<topic>-<n>" are unknown.
   absl::StatusOr<TopicConfig> Of(absl::string_view partition_name) const;
+  // Empty if the metadata log does not tell.
+  std::vector<int32_t> ReplicasOf(absl::string_view partition_name) const;
 
  private:
   const absl::StatusOr<std::shared_ptr<const MetadataImage>> image_;

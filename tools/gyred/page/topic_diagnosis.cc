@@ -71,7 +71,8 @@ WhyFinding OfAbsentBroker(const TopicFacts& topic, const ReplicaFacts& worst) {
             absl::StrCat("Broker ", worst.broker_id, " is fenced, so a copy is missing of ", names,
                          "."),
             "Start that broker, or read in its log why it reaches no controller. If the broker is "
-            "gone for good, move its replicas with kafka-reassign-partitions.sh."};
+            "gone for good, move its replicas with kafka-reassign-partitions.sh. If it has lost "
+            "its data, first give each partition another leader."};
   }
   std::string fact = absl::StrCat("Broker ", worst.broker_id, " is out of sync in ", names, ".");
   if (worst.lag >= 0) {
