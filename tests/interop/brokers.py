@@ -77,11 +77,14 @@ class ApacheKafka:
             self.process.kill()
             self.process.wait()
 
+    def format(self, *arguments):
+        self._launch("kafka-storage.sh", "format", "-t", "R3lyZUJlc2lkZUthZmthIQ", "-c", self.properties, *arguments)
+        if self.process.wait(180):
+            raise self._failure("could not format its directory")
+
     def start(self):
         if not Path(self.directory, "meta.properties").exists():
-            self._launch("kafka-storage.sh", "format", "-t", "R3lyZUJlc2lkZUthZmthIQ", "-c", self.properties)
-            if self.process.wait(180):
-                raise self._failure("could not format its directory")
+            self.format()
         self._launch("kafka-server-start.sh", self.properties)
         wait_until(self._serves, "Apache Kafka to serve")
 

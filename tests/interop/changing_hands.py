@@ -153,6 +153,38 @@ def kafka_continues_a_padded_segment_after_a_kill(binary, tools, directory):
             check_equal(broker.stop(), 0, "exit code")
 
 
+def check_kafka_serves_a_topic_of_gyred(kafka, gyred, work=lambda client: None):
+    with gyred, Client(gyred.port) as client:
+        calls.create_topic(client, "orders")
+        calls.produce_to_all(client, "orders", 1, wire.batch([(None, b"value")]))
+        work(client)
+        check_equal(gyred.stop(), 0, "exit code")
+    with kafka, Client(kafka.port) as client:
+        calls.await_topic(client, "orders", 1)
+        check_equal(calls.stored_values(kafka.port, "orders")[0], ["value"], "records")
+
+
+def a_directory_with_an_old_metadata_version_returns_to_kafka(binary, tools, directory):
+    kafka = ApacheKafka(tools, directory, SMALL_CLEANER)
+    kafka.format("--release-version", "3.6")
+    with kafka:
+        check_equal(kafka.stop(), 0, "exit code")
+    check_kafka_serves_a_topic_of_gyred(kafka, Gyred(binary, directory))
+
+
+def a_directory_that_kafka_only_formatted_keeps_its_voters_and_users(binary, tools, directory):
+    def work(client):
+        users = client.call("DescribeUserScramCredentials", 0, users=None)["results"]
+        check_equal([each["user"] for each in users], ["admin"], "users")
+
+    kafka = ApacheKafka(tools, directory, SMALL_CLEANER)
+    kafka.properties.write_text(kafka.properties.read_text().replace("quorum.voters=1@", "quorum.bootstrap.servers="))
+    kafka.format("--standalone", "--add-scram", "SCRAM-SHA-256=[name=admin,password=secret]")
+    # gyred's snapshot replaces the file that held the voters.
+    flags = ["--metadata_log_max_record_bytes_between_snapshots=1", "--metadata_max_retention_bytes=0"]
+    check_kafka_serves_a_topic_of_gyred(kafka, Gyred(binary, directory, flags), work)
+
+
 def decoded_records(tools, directory, topic, decoder):
     """(type, key, value) of each record, in the order of its partition. A tombstone's value is None."""
     logs = ",".join(str(log) for log in sorted(Path(directory).glob(f"{topic}-*/*.log")))
@@ -207,4 +239,6 @@ def kafka_dump_log_reads_groups_producers_and_transactions(binary, tools, direct
 
 
 ALL = [a_directory_of_gyred_goes_to_kafka_and_back, a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill,
-       kafka_continues_a_padded_segment_after_a_kill, kafka_dump_log_reads_groups_producers_and_transactions]
+       kafka_continues_a_padded_segment_after_a_kill, kafka_dump_log_reads_groups_producers_and_transactions,
+       a_directory_with_an_old_metadata_version_returns_to_kafka,
+       a_directory_that_kafka_only_formatted_keeps_its_voters_and_users]

@@ -114,6 +114,18 @@ absl::StatusOr<Offset> MetadataSnapshots::Load(MetadataReplayer& replayer) {
   return offset;
 }
 
+absl::Status MetadataSnapshots::LoadBootstrap(MetadataReplayer& replayer) const {
+  const std::string& home = log_.path();
+  for (const std::string& path : {home.substr(0, home.rfind('/')) + "/bootstrap.checkpoint",
+                                  absl::StrFormat("%s/%020d-%010d.checkpoint", home, 0, 0)}) {
+    const absl::StatusOr<std::string> bytes = Read({path, Offset(0)});
+    if (absl::IsNotFound(bytes.status())) continue;
+    GYRE_RETURN_IF_ERROR(bytes.status());
+    GYRE_RETURN_IF_ERROR(replayer.Apply(*bytes), path);
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<bool> MetadataSnapshots::IsDue(Offset from_offset, Offset end_offset) const {
   // The snapshot that the log's start rested on is gone.
   if (from_offset < Offset(log_.log_start_offset())) return true;

@@ -36,6 +36,9 @@ class MetadataSnapshots {
   // Damaged snapshots are set aside if older files can replace them; otherwise DATA_LOSS.
   absl::StatusOr<Offset> Load(MetadataReplayer& replayer);
 
+  // Applies the files in which kafka-storage.sh proposes the log's first records, if there are any.
+  absl::Status LoadBootstrap(MetadataReplayer& replayer) const;
+
   // Writes a snapshot if the records since the last snapshot are large or old enough.
   // Precondition: the records of `image` are durable, and end with a batch outside a transaction.
   absl::Status MaybeWrite(const MetadataImage& image, const QuorumRecords& quorum);

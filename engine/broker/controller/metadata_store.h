@@ -56,6 +56,8 @@ struct MetadataStoreOptions {
   bool unclean_start = false;
   // Open accepts the metadata log of a broker whose controllers are other nodes.
   bool may_leave_cluster = false;
+  // AddFirstScramCredentials will bring users, which replace those of kafka-storage.sh.
+  bool has_initial_users = false;
   MetadataPublisher* publisher = nullptr;  // publishes to `cache` and `replicas`
 };
 
@@ -161,7 +163,10 @@ class MetadataStore : public MetadataController {
   absl::Status Write(const std::vector<std::string>& records, bool is_control);
   // True when the log ends inside a metadata transaction. Refuses the log of a cluster's member.
   absl::StatusOr<bool> Replay();
-  absl::Status WriteBootstrapRecords();
+  // Takes the voters that kafka-storage.sh has proposed, unless the log has others. Returns the
+  // proposed users.
+  ScramTable AdoptFormat();
+  absl::Status WriteBootstrapRecords(const ScramTable& users);
   absl::Status WriteLeaderChange();
   bool MustLeadAnew(const PartitionImage& partition) const;
   absl::Status TakeLeadership();

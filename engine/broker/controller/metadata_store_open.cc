@@ -37,7 +37,8 @@ namespace gyre {
 namespace {
 
 constexpr int16_t kLeaderChangeVersion = 0;
-constexpr int16_t kRegisterBrokerVersion = 3;  // log directories, of 3.7-IV2
+constexpr int16_t kRegisterBrokerVersion = 1;  // of 3.3-IV3, the lowest metadata.version
+constexpr int16_t kRegisterBrokerWithDirectoriesVersion = 3;
 constexpr int16_t kPartitionChangeVersion = 0;
 constexpr int16_t kPartitionChangeWithDirectoriesVersion = 1;
 constexpr int16_t kPartitionChangeWithElrVersion = 2;
@@ -156,7 +157,18 @@ absl::Status MetadataStore::WriteLeaderChange() {
   return Write({EncodeControlValue(message, kLeaderChangeVersion)}, true);
 }
 
-absl::Status MetadataStore::WriteBootstrapRecords() {
+ScramTable MetadataStore::AdoptFormat() {
+  MetadataReplayer format;
+  if (const absl::Status loaded = snapshots_->LoadBootstrap(format); !loaded.ok()) {
+    LOG(WARNING) << loaded.message() << "; doing without the users and voters of Kafka's format";
+    return {};
+  }
+  // Kafka needs the voters in a snapshot once the first files of the log are gone.
+  if (quorum_records_.empty()) quorum_records_ = format.quorum_records();
+  return options_.has_initial_users ? ScramTable() : format.Finish()->scram_credentials();
+}
+
+absl::Status MetadataStore::WriteBootstrapRecords(const ScramTable& users) {
   std::vector<std::string> records;
   proto::BeginTransactionRecord begin;
   begin.name = "Bootstrap records";
@@ -165,6 +177,8 @@ absl::Status MetadataStore::WriteBootstrapRecords() {
     if (feature.initial_level == 0) continue;
     records.push_back(EncodeFeatureLevelRecord(feature.name, feature.initial_level));
   }
+  for (const auto& [user, credential] : users)
+    records.push_back(EncodeScramRecord(user, credential));
   records.push_back(EncodeMetadataRecord(proto::EndTransactionRecord(), 0));
   return Write(records, false);
 }
@@ -303,7 +317,8 @@ absl::Status MetadataStore::Open(LogRef log) {
     // The next replay would otherwise take all later records for a part of that transaction.
     GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(proto::AbortTransactionRecord(), 0)}, false));
   }
-  if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords());
+  const ScramTable formatted_users = AdoptFormat();
+  if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords(formatted_users));
   AdviseFeatureUpgrades(*TentativeImage());
   GYRE_RETURN_IF_ERROR(TakeLeadership());
   GYRE_RETURN_IF_ERROR(FenceOtherBrokers());
@@ -338,8 +353,14 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   controller.controller_id = node_id;
   broker.broker_id = node_id;
   broker.rack.reset();
-  for (const DataDirectory* directory : options_.replicas->logs().directories()) {
-    broker.log_dirs.push_back(directory->directory_id());
+  // Kafka does not start on records that the metadata.version cannot hold.
+  const int16_t level = TentativeImage()->FeatureLevel(kMetadataVersionFeature);
+  int16_t version = kRegisterBrokerVersion;
+  if (level >= kMetadataVersionWithDirectories) {
+    version = kRegisterBrokerWithDirectoriesVersion;
+    for (const DataDirectory* directory : options_.replicas->logs().directories()) {
+      broker.log_dirs.push_back(directory->directory_id());
+    }
   }
   // The controller is reached through the broker, so its listener is the first.
   if (!endpoints.empty()) {
@@ -364,15 +385,17 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   }
   broker.features.push_back(
       {.name = kRetentionFeature, .min_supported_version = 0, .max_supported_version = 1});
-  GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(controller, 0)}, false));
+  if (level >= kMetadataVersionWithControllers) {
+    GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(controller, 0)}, false));
+  }
   {
     MutexLock lock(mutex_);
     if (!PrepareForChange()) return Refused(journal_->log());
     // The broker's epoch is the offset of the record that registers it.
     broker_epoch_ = journal_->next_offset().value();
     broker.broker_epoch = broker_epoch_;
-    Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false,
-            Journal::Priority::kEssential, [](bool, const absl::Status&) {});
+    Enqueue({EncodeMetadataRecord(broker, version)}, false, Journal::Priority::kEssential,
+            [](bool, const absl::Status&) {});
   }
   proto::BrokerRegistrationChangeRecord unfence;
   unfence.broker_id = node_id;

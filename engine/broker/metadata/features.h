@@ -53,8 +53,9 @@ inline std::vector<SupportedFeature> FeaturesOfMember() {
   return features;
 }
 
-// The levels of metadata.version from which the controller tracks each replica's directory
-// (KIP-858), and cordoned directories (KIP-1066).
+// The levels of metadata.version from which controllers register (KIP-919), and from which the
+// controller tracks each replica's directory (KIP-858), and cordoned directories (KIP-1066).
+inline constexpr int16_t kMetadataVersionWithControllers = 15;
 inline constexpr int16_t kMetadataVersionWithDirectories = 17;
 inline constexpr int16_t kMetadataVersionWithCordons = 30;
 

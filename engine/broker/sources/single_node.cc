@@ -24,6 +24,8 @@ MetadataStoreOptions StoreOptionsOf(const SourceContext& context) {
   store.unclean_start = !context.directories.was_clean_stop();
   store.publisher = &context.publisher;
   store.may_leave_cluster = context.options.may_leave_cluster;
+  const SaslSettings* const sasl = context.options.sasl.get();
+  store.has_initial_users = sasl != nullptr && !sasl->initial_users.empty();
   return store;
 }
 

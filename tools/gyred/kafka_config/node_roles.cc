@@ -1,5 +1,6 @@
 #include "tools/gyred/kafka_config/node_roles.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/broker/config/broker_settings.h"
 #include "engine/broker/config/cluster_flags.h"
 #include "engine/broker/config/security_flags.h"
@@ -76,6 +78,17 @@ bool ShareDirectory(const std::string& list, const std::string& other_list) {
   return false;
 }
 
+// A first start makes the metadata log in the first directory.
+void PutFirst(const std::string& directory, ServerProperties& file) {
+  const Property setting = file.Get("log.dirs");
+  std::vector<std::string> directories = ItemsOf(setting.value);
+  const auto is_it = [&](const std::string& each) { return ShareDirectory(each, directory); };
+  const auto found = absl::c_find_if(directories, is_it);
+  if (found == directories.begin() || found == directories.end()) return;
+  std::rotate(directories.begin(), found, found + 1);
+  file.Put({setting.key, absl::StrJoin(directories, ","), setting.line});
+}
+
 void DropSettings(const std::vector<Setting>& rows, absl::string_view advice,
                   ServerProperties& file) {
   for (const Property& setting : file.All()) {
@@ -114,7 +127,7 @@ void CheckMetadataDirectory(const FlagValues& given, ServerProperties& file) {
   const bool is_flag = given.contains("log_dirs");
   const std::string directories = is_flag ? given.at("log_dirs") : file.Get("log.dirs").value;
   if (setting.value.empty() || directories.empty()) return;
-  if (ShareDirectory(directories, setting.value)) return;
+  if (ShareDirectory(directories, setting.value)) return PutFirst(setting.value, file);
   // A flag that replaces all of the file's directories also replaces the metadata log among them.
   const std::string written = file.Get("log.dirs").value;
   if (ShareDirectory(written, setting.value) && !ShareDirectory(written, directories)) return;

@@ -17,7 +17,8 @@ bool DescribesMember(const FlagValues& given, const ServerProperties& file);
 // that node's part as if it were the whole cluster. Drops the settings that only a member has.
 void KeepSingleNodeSettings(const FlagValues& given, ServerProperties& file);
 
-// Refuses a metadata.log.dir that is none of the data directories.
+// Refuses a metadata.log.dir that is none of the data directories, and else puts it first in
+// log.dirs.
 void CheckMetadataDirectory(const FlagValues& given, ServerProperties& file);
 
 }  // namespace gyre

@@ -280,6 +280,11 @@ TEST(ImportTest, AFlagMayReplaceAllDirectoriesButNotDropTheMetadataLog) {
   EXPECT_TRUE(Has(FromProperties(kText, {"--log_dirs=/b"}).error, "write --log_dirs=/a,/b"));
 }
 
+TEST(ImportTest, TheDirectoryOfTheMetadataLogComesFirst) {
+  const Configured result = FromProperties("log.dirs=/a,/b,/c\nmetadata.log.dir=/c/");
+  EXPECT_EQ(result.options.broker.log_dir, "/c,/a,/b");
+}
+
 TEST(ImportTest, AnAdvertisedAddressNeedsNoHost) {
   const Configured result = FromProperties("advertised.listeners=PLAINTEXT://:9092");
   ASSERT_EQ(result.error, "");
