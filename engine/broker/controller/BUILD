@@ -122,7 +122,6 @@ gyre_cc_library(
         "//engine/base:uuid",
         "//engine/broker/config:broker_config",
         "//engine/broker/config:config_resource",
-        "//engine/broker/metadata:features",
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:metadata_record",
         "//engine/broker/metadata:topic_defaults",

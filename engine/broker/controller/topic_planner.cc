@@ -7,7 +7,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/broker/config/config_resource.h"
-#include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "glog/logging.h"
@@ -19,8 +18,7 @@ namespace gyre {
 
 namespace {
 
-constexpr int16_t kPartitionRecordVersion = 0;
-constexpr int16_t kPartitionRecordWithDirectoriesVersion = 2;
+constexpr int16_t kPartitionRecordVersion = 2;
 
 constexpr char kOverQuota[] =
     "The client has exceeded its controller_mutation_rate. Try again after the throttle time.";
@@ -186,11 +184,6 @@ std::vector<std::string> TopicPlanner::CreationRecords(absl::string_view name, c
 void TopicPlanner::AddPartitionRecords(const Uuid& id, size_t first_index,
                                        const Placement& placement,
                                        std::vector<std::string>& records) const {
-  // Kafka does not start on records that the metadata.version cannot hold.
-  const bool names_directories =
-      image_.FeatureLevel(kMetadataVersionFeature) >= kMetadataVersionWithDirectories;
-  const int16_t version =
-      names_directories ? kPartitionRecordWithDirectoriesVersion : kPartitionRecordVersion;
   for (size_t i = 0; i < placement.size(); ++i) {
     proto::PartitionRecord partition;
     partition.partition_id = static_cast<int32_t>(first_index + i);
@@ -200,8 +193,8 @@ void TopicPlanner::AddPartitionRecords(const Uuid& id, size_t first_index,
     partition.leader = placement[i].front();
     partition.leader_epoch = 0;
     partition.partition_epoch = 0;
-    if (names_directories) partition.directories.assign(placement[i].size(), next_directory_());
-    records.push_back(EncodeMetadataRecord(partition, version));
+    partition.directories.assign(placement[i].size(), next_directory_());
+    records.push_back(EncodeMetadataRecord(partition, kPartitionRecordVersion));
   }
 }
 

@@ -41,7 +41,7 @@ struct CheckedPartition {
   PartitionReader reader ABSL_GUARDED_BY(mutex);
   GroupCheck group ABSL_GUARDED_BY(mutex);
   bool is_unreadable ABSL_GUARDED_BY(mutex) = false;  // a Fetch met a final error
-  // The acknowledged end at the sending of the latest Fetch that reached the log's end.
+  // The acknowledged end at the sending of the latest Fetch, if that reached the log's end.
   int64_t searched_end ABSL_GUARDED_BY(mutex) = 0;
 };
 

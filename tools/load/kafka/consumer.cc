@@ -139,7 +139,9 @@ PartitionReader::Read Consumer::Consume(Position& position,
     position.offset = read.end_offset;
     if (on_advance_) on_advance_(position.partition, position.offset);
   }
-  if (position.offset >= answer.high_watermark) checked.searched_end = position.acknowledged_end;
+  // Only with acks=all does an acknowledged record lie below the high watermark.
+  const bool is_searched = options_.acks == -1 && position.offset >= answer.high_watermark;
+  checked.searched_end = is_searched ? position.acknowledged_end : 0;
   const int64_t start = client_.shared().start_offsets[index];
   const bool is_at_end = read.records == 0 && position.offset >= end_offset;
   if (reads_any_run && options_.at_end == AtEnd::kRewind && is_at_end && end_offset > start) {

@@ -145,7 +145,7 @@ void KafkaPart::NoteCauses(PartResult* result) const {
   if (result->unread_partitions > 0) {
     notes.emplace_back(
         options.workload == Workload::kEndToEnd
-            ? "the consumers did not finish; a longer --drain waits for them"
+            ? "the consumers did not finish; unless they met an error, raise --drain"
             : "the reading back ends at an error, or after --timeout without a record");
   }
   if (only_reads && !options.group.empty() &&
