@@ -286,10 +286,15 @@ void LogDirectory::WriteSummaries(const std::vector<LogRef>& logs) {
     MutexLock lock(mutex);
     if (summary.ok()) summaries[logs[i]->topic_partition().ToString()] = *std::move(summary);
   });
-  if (summaries.empty()) return;
-  const absl::Status written = directory_.file_system().WriteFileAtomically(
-      PathOf(kSummariesName), EncodeLogSummaries(summaries));
-  LOG_IF(WARNING, !written.ok()) << written << "; the next start reads the ends of the logs";
+  const std::string path = PathOf(kSummariesName);
+  if (!summaries.empty()) {
+    const absl::Status written =
+        directory_.file_system().WriteFileAtomically(path, EncodeLogSummaries(summaries));
+    if (written.ok()) return;
+    LOG(WARNING) << written << "; the next start reads the ends of the logs";
+  }
+  // The next start would take the logs that have been deleted since an older file for lost.
+  directory_.file_system().Remove(path).IgnoreError();
 }
 
 }  // namespace gyre

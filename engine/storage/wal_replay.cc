@@ -96,10 +96,9 @@ class Replayer {
 
   void Visit(const wal::Entry& entry) {
     PartitionLog* log = Find(entry.id);
-    if (log == nullptr && deleted_.contains(entry.id)) return;
     if (log == nullptr) log = Recognize(entry);
     if (log == nullptr) log = Find({Uuid(), entry.id.partition});
-    if (log == nullptr && scope_ == ReplayScope::kSomeLogs) return;
+    if (log == nullptr && (scope_ == ReplayScope::kSomeLogs || deleted_.contains(entry.id))) return;
     if (log != nullptr && !log->is_offline() && !recovered_bytes_.contains(log)) {
       recovered_bytes_[log] = log->Segments().back()->extent().size_bytes;
     }

@@ -130,21 +130,34 @@ def records_return_from_an_unsaved_deletion_with_their_epoch(binary, scratch):
 
 def a_log_that_ends_among_deleted_records_begins_anew_at_its_start(binary, scratch):
     """As a power cut leaves the log under Kafka, whose DeleteRecords raises the recovery point without a sync."""
-    kept_bytes = {"whole": 0, "torn": 65}
+    kept_bytes = {"whole": 0, "torn": 65, "zeros": 0}
     with start(binary, scratch, "deleted-end") as server, Client(server.port) as client:
         for topic in kept_bytes:
             calls.create_topic(client, topic, 1)
             calls.produce_to_all(client, topic, 1, wire.batch([(None, b"value")] * 4))
         check_equal(server.stop(), 0, "exit code")
     with open(f"{server.directory}/log-start-offset-checkpoint", "w") as starts:
-        starts.write("0\n2\nwhole 0 4\ntorn 0 4\n")
+        starts.write("0\n3\nwhole 0 4\ntorn 0 4\nzeros 0 4\n")
     for topic, size in kept_bytes.items():
         os.truncate(f"{server.directory}/{topic}-0/{0:020}.log", size)
+    os.truncate(f"{server.directory}/zeros-0/{0:020}.log", 100)
     for offset in 4, 5:
         with server, Client(server.port) as client:
             for topic in kept_bytes:
                 check_equal(client.produce(topic, 0, wire.batch([(None, b"new")])), (0, offset), topic)
                 check_equal(calls.stored_values(server.port, topic)[0], ["new"] * (offset - 3), topic)
+
+
+def a_log_that_shrank_since_a_clean_stop_gets_a_new_leader_epoch(binary, scratch):
+    with start(binary, scratch, "shrunk") as server, Client(server.port) as client:
+        calls.create_topic(client, "t", 1)
+        calls.produce_to_all(client, "t", 1, wire.batch([(None, b"old")]))
+        check_equal(server.stop(), 0, "exit code")
+    os.truncate(f"{server.directory}/t-0/{0:020}.log", 0)
+    os.remove(f"{server.directory}/recovery-point-offset-checkpoint")
+    with server, Client(server.port) as client:
+        check_equal(client.produce("t", 0, wire.batch([(None, b"new")])), (0, 0), "the answer")
+        check_equal([batch.leader_epoch for batch in client.read_all("t", 0)], [1], "leader epochs")
 
 
 def a_segment_that_was_cut_under_the_broker_is_reported_and_not_skipped(binary, scratch):
@@ -178,5 +191,6 @@ ALL = [
     a_data_directory_that_is_moved_away_is_named,
     records_return_from_an_unsaved_deletion_with_their_epoch,
     a_log_that_ends_among_deleted_records_begins_anew_at_its_start,
+    a_log_that_shrank_since_a_clean_stop_gets_a_new_leader_epoch,
     a_segment_that_was_cut_under_the_broker_is_reported_and_not_skipped,
 ]

@@ -122,7 +122,7 @@ def a_repair_leaves_no_gap_in_a_replica_unless_it_is_told_to(programs, home):
         for topic in "shared", "own":
             os.truncate(data / f"{topic}-0/{FIRST}.log", 0)
         run(programs, "repair", data / "own-0")
-        run(programs, "repair", data, code=1, says=["copies the partition from its leader"])
+        run(programs, "repair", data, code=1, says=["let this broker copy them"])
         (data / "__cluster_metadata-0").rename(home / "on-another-disk")
         run(programs, "repair", data / "shared-0", code=1, says=["--allow_gaps"])
         run(programs, "repair", "--allow_gaps", data / "shared-0")

@@ -132,11 +132,10 @@ absl::StatusOr<std::string> Repair(FileSystem& file_system, const PartitionDirec
   }
   if (leaves_gap && is_replicated) {
     return absl::DataLossError(
-        "a replica with a gap would pass for complete, and spread the gap as a leader. Remove the "
-        "partition's directory, its line in recovery-point-offset-checkpoint, and "
-        ".kafka_cleanshutdown, so that the broker copies the partition from its leader. If no "
-        "other "
-        "broker has the records, repair with --allow_gaps");
+        "the partition may have other replicas, and one with a gap would pass for complete. If "
+        "another broker leads the partition and has the records, let this broker copy them: remove "
+        "the partition's directory, its line in recovery-point-offset-checkpoint, and "
+        ".kafka_cleanshutdown. Otherwise repair with --allow_gaps");
   }
   switch (finding.remedy) {
     case Remedy::kRewriteSegment:

@@ -131,7 +131,7 @@ absl::Status LogLoader::Load(bool clean, int64_t recovery_point, int64_t log_sta
   if (end.end_offset < recovery_point && may_end_early) {
     LOG(INFO) << partition_name_ << ": ends at offset " << end.end_offset
               << ", among deleted records; it begins anew at offset " << log_start_offset;
-    GYRE_RETURN_IF_ERROR(RemoveSegments());
+    GYRE_RETURN_IF_ERROR(SetAsideSegments());
     return Load(/*clean=*/false, recovery_point, log_start_offset);
   }
   // Going on would give the offsets of acknowledged records to new records.
@@ -154,10 +154,13 @@ absl::Status LogLoader::Load(bool clean, int64_t recovery_point, int64_t log_sta
   return has_lost_epochs ? written : OkIfOutOfSpace(written);
 }
 
-absl::Status LogLoader::RemoveSegments() {
-  // ListSegments removes the indexes that are left.
+absl::Status LogLoader::SetAsideSegments() {
+  // The files may be a restored copy, even of another topic.
   for (const LogSegmentRef& segment : segments_.All()) {
-    GYRE_RETURN_IF_ERROR(file_system_.Remove(segment->file()->path()));
+    GYRE_ASSIGN_OR_RETURN(const std::string kept,
+                          SetAsideSegment(file_system_, path_, segment->base_offset()));
+    LOG_IF(WARNING, !kept.empty()) << partition_name_ << ": deleted records are kept in " << kept;
+    findings_.has_set_aside |= !kept.empty();
   }
   // A new segment behind an old one would make the old one a finished segment.
   return file_system_.SyncDirectory(path_);
@@ -307,7 +310,7 @@ absl::Status LogLoader::Recover(const std::vector<int64_t>& bases, int64_t recov
     findings_.first_producer_offset =
         std::min(findings_.first_producer_offset, scan.first_producer_offset);
     if (!scan.damage.empty()) {
-      const bool is_torn_end = is_last && (scan.is_padding || scan.is_unfinished);
+      const bool is_torn_end = is_last && (scan.is_zeros || scan.is_unfinished);
       if (scan.end_offset < recovery_point && !(may_end_early && is_torn_end)) {
         return absl::FailedPreconditionError(
             absl::StrCat(scan.damage, "; it was synced up to offset ", recovery_point,

@@ -71,7 +71,7 @@ class LogLoader {
   // With `may_end_early`, the last segment may have a torn end below the recovery point.
   absl::Status Recover(const std::vector<int64_t>& bases, int64_t recovery_point,
                        bool may_end_early);
-  absl::Status RemoveSegments();
+  absl::Status SetAsideSegments();
   // Rebuilds the indexes from a batch below `recovery_point` on, or from the start.
   absl::StatusOr<SegmentScan> Rescan(LogSegment& segment, int64_t recovery_point = 0,
                                      bool is_last = false);

@@ -116,7 +116,8 @@ absl::StatusOr<SegmentScan> WithDamage(SegmentScan scan, absl::string_view why, 
   const int64_t position = scan.valid_bytes;
   GYRE_ASSIGN_OR_RETURN(const FileEnd end, ReadFileEnd(file, scan.file_bytes));
   const int64_t written_bytes = end.written_end - position;
-  if (position >= end.zeros_position && scan.file_bytes % File::kPageBytes == 0) {
+  scan.is_zeros = position >= end.zeros_position;
+  if (scan.is_zeros && scan.file_bytes % File::kPageBytes == 0) {
     scan.is_padding = true;
     why = "the file ends with zeros";
   } else if (written_bytes < int64_t{batch::kHeaderBytes}) {

@@ -25,7 +25,9 @@ struct SegmentScan {
   int64_t first_producer_offset = INT64_MAX;  // of the first batch with a producer id
   // Describes the damage at valid_bytes; empty when the file ends there.
   std::string damage;
-  // The damage is only the zeros of a padded write.
+  // The damage is only zeros up to the end of the file.
+  bool is_zeros = false;
+  // Those zeros are the end of a padded write.
   bool is_padding = false;
   // The damage is only the first part of one batch and perhaps padding, as an interrupted write
   // leaves them.

@@ -3,7 +3,7 @@ import re
 import shutil
 from pathlib import Path
 
-from calls import succeeded
+from calls import succeeded, wait_until
 from cluster.controllers import check_fails, fall_behind_a_snapshot, one_broker, topics_of
 from cluster.joining import status_of
 from cluster.scripted_controller import ScriptedController, scripted_cluster
@@ -99,9 +99,20 @@ def a_replica_that_was_removed_by_hand_is_copied_anew_and_makes_the_start_unclea
         broker.start()
         check_equal(controller.requests("BrokerRegistration")[-1]["previous_broker_epoch"], -1, "the clean epoch")
         check_whole(cluster)
+
+
+def a_disk_whose_last_partition_was_deleted_leaves_the_next_start_clean(site):
+    with (ScriptedController() as controller,
+          with_two_disks(site.cluster("gyred gyred", quorum=controller.address())) as cluster):
+        broker = cluster[1]
+        fill(cluster, controller)
         broker.stop()
         broker.start()
-        check(controller.requests("BrokerRegistration")[-1]["previous_broker_epoch"] >= 0, "an unclean start")
+        controller.delete_topic("orders")
+        wait_until(lambda: not any(Path(broker.directories()[1]).glob("orders-*")), "the deletion")
+        broker.stop()
+        broker.start()
+        check(controller.requests("BrokerRegistration")[-1]["previous_broker_epoch"] >= 0, "the start is unclean")
 
 
 def an_unclean_election_saves_the_partitions_whose_last_replica_in_sync_is_lost(site):
@@ -202,6 +213,7 @@ def replicas_that_a_snapshot_or_a_start_lacks_are_kept(site):
 def register(suite):
     suite.add(a_lost_disk_is_refilled_and_the_controller_hears_of_the_loss,
               a_replica_that_was_removed_by_hand_is_copied_anew_and_makes_the_start_unclean,
+              a_disk_whose_last_partition_was_deleted_leaves_the_next_start_clean,
               controllers_that_were_formatted_anew_are_refused, replicas_that_a_snapshot_or_a_start_lacks_are_kept)
     suite.add(an_eligible_replica_is_not_elected_without_its_disk,
               an_unclean_election_saves_the_partitions_whose_last_replica_in_sync_is_lost, long=True)
