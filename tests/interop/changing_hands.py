@@ -33,6 +33,7 @@ SMALL_CLEANER = {"log.cleaner.dedupe.buffer.size": 4 << 20}  # Kafka clears the 
 # A busy disk must not send the large batches through the page cache.
 DIRECT = {"log.io": "direct", "log.direct.patience.ms": 60000}
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45
+UPGRADE, DOWNGRADE = 1, 2
 OFFSET, CLASSIC_GROUP, CONSUMER, CURRENT_ASSIGNMENT, REGULAR_EXPRESSION = 1, 2, 5, 8, 16  # types of records
 
 
@@ -153,6 +154,11 @@ def kafka_continues_a_padded_segment_after_a_kill(binary, tools, directory):
             check_equal(broker.stop(), 0, "exit code")
 
 
+def set_level(client, feature, level, upgrade_type):
+    update = dict(feature=feature, max_version_level=level, upgrade_type=upgrade_type)
+    calls.succeeded(client.call("UpdateFeatures", 2, timeout_ms=60_000, feature_updates=[update]))
+
+
 def check_kafka_serves_a_topic_of_gyred(kafka, gyred, work=lambda client: None):
     with gyred, Client(gyred.port) as client:
         calls.create_topic(client, "orders")
@@ -170,6 +176,24 @@ def a_directory_with_an_old_metadata_version_returns_to_kafka(binary, tools, dir
     with kafka:
         check_equal(kafka.stop(), 0, "exit code")
     check_kafka_serves_a_topic_of_gyred(kafka, Gyred(binary, directory))
+    with Gyred(binary, directory, [f"--log_dirs={directory},{directory}-second"]) as gyred:
+        check("records no partition's directory" in gyred.stderr(), "no warning of the old level")
+        with Client(gyred.port) as client:
+            calls.create_topic(client, "second")
+            set_level(client, "metadata.version", 21, UPGRADE)
+        check_equal(gyred.stop(), 0, "exit code")
+        gyred.start()
+    with Gyred(binary, directory) as gyred, Client(gyred.port) as client:
+        check(client.produce("second", 0, wire.batch([(None, b"value")]))[0] != 0, "the partition began anew")
+
+
+def a_lowered_level_is_in_a_snapshot_after_the_stop(binary, _, directory):
+    """An older Kafka stops at the first record of a level that it does not know."""
+    with Gyred(binary, directory) as gyred, Client(gyred.port) as client:
+        set_level(client, "share.version", 0, DOWNGRADE)
+        check_equal(gyred.stop(), 0, "exit code")
+    [snapshot] = Path(directory).glob("__cluster_metadata-0/*.checkpoint")
+    check(b"share.version\0\2" not in snapshot.read_bytes(), "the snapshot has the old level")
 
 
 def a_directory_that_kafka_only_formatted_keeps_its_voters_and_users(binary, tools, directory):
@@ -240,5 +264,5 @@ def kafka_dump_log_reads_groups_producers_and_transactions(binary, tools, direct
 
 ALL = [a_directory_of_gyred_goes_to_kafka_and_back, a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill,
        kafka_continues_a_padded_segment_after_a_kill, kafka_dump_log_reads_groups_producers_and_transactions,
-       a_directory_with_an_old_metadata_version_returns_to_kafka,
+       a_directory_with_an_old_metadata_version_returns_to_kafka, a_lowered_level_is_in_a_snapshot_after_the_stop,
        a_directory_that_kafka_only_formatted_keeps_its_voters_and_users]

@@ -137,15 +137,15 @@ absl::StatusOr<bool> MetadataSnapshots::IsDue(Offset from_offset, Offset end_off
          oldest_ms <= clock_.WallTimeMs() - settings_.snapshot_interval_ms;
 }
 
-absl::Status MetadataSnapshots::MaybeWrite(const MetadataImage& image,
-                                           const QuorumRecords& quorum) {
+absl::Status MetadataSnapshots::MaybeWrite(const MetadataImage& image, const QuorumRecords& quorum,
+                                           Offset wanted_offset) {
   GYRE_ASSIGN_OR_RETURN(const std::vector<Snapshot> snapshots, List());
   const Offset last_offset(image.offset());
   const Offset end_offset = last_offset + 1;
-  GYRE_ASSIGN_OR_RETURN(
-      const bool is_due,
-      IsDue(snapshots.empty() ? Offset(0) : snapshots.back().end_offset, end_offset));
-  if (!is_due) return absl::OkStatus();
+  const Offset from_offset = snapshots.empty() ? Offset(0) : snapshots.back().end_offset;
+  GYRE_ASSIGN_OR_RETURN(const bool is_due, IsDue(from_offset, end_offset));
+  const bool is_wanted = from_offset <= wanted_offset && wanted_offset < end_offset;
+  if (!is_due && !is_wanted) return absl::OkStatus();
   // When a lost snapshot is replaced, the image's last record may be gone already.
   const int64_t timestamp_ms = TimestampAt(log_, last_offset).value_or(clock_.WallTimeMs());
   return Write(EncodeMetadataSnapshot(image, quorum, timestamp_ms), end_offset, image.epoch());

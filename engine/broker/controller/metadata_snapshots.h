@@ -39,9 +39,11 @@ class MetadataSnapshots {
   // Applies the files in which kafka-storage.sh proposes the log's first records, if there are any.
   absl::Status LoadBootstrap(MetadataReplayer& replayer) const;
 
-  // Writes a snapshot if the records since the last snapshot are large or old enough.
+  // Writes a snapshot if the records since the last snapshot are large or old enough, or
+  // include `wanted_offset`.
   // Precondition: the records of `image` are durable, and end with a batch outside a transaction.
-  absl::Status MaybeWrite(const MetadataImage& image, const QuorumRecords& quorum);
+  absl::Status MaybeWrite(const MetadataImage& image, const QuorumRecords& quorum,
+                          Offset wanted_offset = Offset(-1));
   // Stores the `bytes` of another node's snapshot, and removes all records and older snapshots.
   // Must not run beside appends. May be repeated after a failure.
   absl::Status ReplaceHistory(absl::string_view bytes, Offset end_offset, int32_t epoch);

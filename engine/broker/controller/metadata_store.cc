@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -83,7 +84,9 @@ void TellUnapplied(const absl::Status& flags, std::vector<ConfigChangeResult>& r
 template <typename Planner>
 Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& image) {
   if constexpr (std::is_same_v<Planner, TopicPlanner>) {
-    return Planner(*options.config, options.replicas->logs().MakePlacer(), image, *options.random);
+    std::function<Uuid()> placer;
+    if (RecordsDirectories(image)) placer = options.replicas->logs().MakePlacer();
+    return Planner(*options.config, std::move(placer), image, *options.random);
   } else if constexpr (std::is_same_v<Planner, QuotaPlanner>) {
     return Planner(*image.quotas());
   } else if constexpr (std::is_same_v<Planner, AclPlanner>) {
@@ -301,7 +304,13 @@ void MetadataStore::RemoveExpiredTokens() {
 void MetadataStore::UpdateFeatures(FeatureUpdates updates, bool validate_only,
                                    UpdateFeaturesDone done) {
   Change<FeaturePlanner>(
-      [&](FeaturePlanner& planner) { return planner.Update(updates, quorum_records_); },
+      [&](FeaturePlanner& planner) {
+        FeatureUpdateResult result = planner.Update(updates, quorum_records_);
+        if (!validate_only && !planner.records().empty()) {
+          feature_change_offset_.store(journal_->next_offset().value(), std::memory_order_relaxed);
+        }
+        return result;
+      },
       validate_only, std::move(done));
 }
 
@@ -367,6 +376,7 @@ void MetadataStore::RecordDirectory(const Uuid& topic_id, int32_t index) {
     if (!PrepareForChange()) return;
     const MetadataImage::TopicPtr topic = tentative_->FindTopic(topic_id);
     if (topic == nullptr || index >= std::ssize(topic->partitions)) return;
+    if (!RecordsDirectories(*tentative_)) return;
     const std::optional<std::string> record = DirectoryRecord(*topic, index);
     if (!record.has_value()) return;
     // The partition may be leaving the full disk of the metadata log.

@@ -10,6 +10,7 @@
 #ifndef GYRE_ENGINE_BROKER_CONTROLLER_METADATA_STORE_H_
 #define GYRE_ENGINE_BROKER_CONTROLLER_METADATA_STORE_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -60,6 +61,9 @@ struct MetadataStoreOptions {
   bool has_initial_users = false;
   MetadataPublisher* publisher = nullptr;  // publishes to `cache` and `replicas`
 };
+
+// Kafka does not start on records with directories below the metadata.version that brought them.
+bool RecordsDirectories(const MetadataImage& image);
 
 class MetadataStore : public MetadataController {
  public:
@@ -187,6 +191,9 @@ class MetadataStore : public MetadataController {
   int64_t broker_epoch_ = -1;
   LeadershipChanges leadership_changes_;
   std::vector<Uuid> removed_topic_ids_;
+  // A snapshot must cover this change, or an older Kafka replays the levels that it lowered, and
+  // stops. Relaxed: the publication of the change follows the store.
+  std::atomic<int64_t> feature_change_offset_{-1};
 
   mutable Mutex mutex_;
   std::shared_ptr<const MetadataImage> tentative_ ABSL_GUARDED_BY(mutex_);

@@ -101,7 +101,23 @@ int64_t FirstUnusedProducerId(const LogManager& logs, int64_t recorded_id) {
   return first_id;
 }
 
+void WarnOfOldMetadata(const MetadataImage& image, size_t directory_count) {
+  constexpr int16_t kLevelOfKafka34 = 8;
+  LOG_IF(WARNING, image.FeatureLevel(kMetadataVersionFeature) <= kLevelOfKafka34)
+      << "Kafka before 3.4.1 cannot read the offsets that groups commit to gyred; do not give the "
+         "data directory back to such a release";
+  LOG_IF(WARNING, directory_count > 1 && !RecordsDirectories(image))
+      << "metadata.version " << image.FeatureLevel(kMetadataVersionFeature)
+      << " records no partition's directory, so the partitions of a directory that is left out of "
+         "--log_dirs would begin anew; raise the level to 17 or more with kafka-features.sh, and "
+         "restart";
+}
+
 }  // namespace
+
+bool RecordsDirectories(const MetadataImage& image) {
+  return image.FeatureLevel(kMetadataVersionFeature) >= kMetadataVersionWithDirectories;
+}
 
 absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool is_control) {
   bool is_committed = false;
@@ -185,13 +201,14 @@ absl::Status MetadataStore::WriteBootstrapRecords(const ScramTable& users) {
 
 // Kafka leaves its partitions without a leader when it stops, and a former cluster's leaders are
 // gone. This broker takes over a partition unless another replica may hold more records. After an
-// unclean stop, every such partition gets a new leader epoch.
+// unclean stop or a restore, every such partition gets a new leader epoch.
 bool MetadataStore::MustLeadAnew(const PartitionImage& partition) const {
   const int32_t node_id = options_.config->node_id;
   const bool is_only_replica =
       partition.replicas.size() == 1 && partition.replicas.front() == node_id;
   if (!is_only_replica && !absl::c_linear_search(partition.isr, node_id)) return false;
-  return options_.unclean_start || partition.leader != node_id;
+  return options_.unclean_start || options_.replicas->logs().has_lost_records() ||
+         partition.leader != node_id;
 }
 
 absl::Status MetadataStore::TakeLeadership() {
@@ -286,6 +303,7 @@ std::optional<std::string> MetadataStore::DirectoryRecord(const TopicImage& topi
 
 absl::Status MetadataStore::MendDirectories() {
   const std::shared_ptr<const MetadataImage> image = TentativeImage();
+  if (!RecordsDirectories(*image)) return absl::OkStatus();
   std::vector<std::string> records;
   for (const MetadataImage::TopicPtr& topic : image->Topics()) {
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
@@ -320,6 +338,7 @@ absl::Status MetadataStore::Open(LogRef log) {
   const ScramTable formatted_users = AdoptFormat();
   if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords(formatted_users));
   AdviseFeatureUpgrades(*TentativeImage());
+  WarnOfOldMetadata(*TentativeImage(), options_.replicas->logs().directories().size());
   GYRE_RETURN_IF_ERROR(TakeLeadership());
   GYRE_RETURN_IF_ERROR(FenceOtherBrokers());
   GYRE_RETURN_IF_ERROR(MendConfigs());
@@ -353,10 +372,9 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   controller.controller_id = node_id;
   broker.broker_id = node_id;
   broker.rack.reset();
-  // Kafka does not start on records that the metadata.version cannot hold.
-  const int16_t level = TentativeImage()->FeatureLevel(kMetadataVersionFeature);
+  const std::shared_ptr<const MetadataImage> image = TentativeImage();
   int16_t version = kRegisterBrokerVersion;
-  if (level >= kMetadataVersionWithDirectories) {
+  if (RecordsDirectories(*image)) {
     version = kRegisterBrokerWithDirectoriesVersion;
     for (const DataDirectory* directory : options_.replicas->logs().directories()) {
       broker.log_dirs.push_back(directory->directory_id());
@@ -385,7 +403,8 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   }
   broker.features.push_back(
       {.name = kRetentionFeature, .min_supported_version = 0, .max_supported_version = 1});
-  if (level >= kMetadataVersionWithControllers) {
+  // Kafka does not start on a record that the metadata.version cannot hold.
+  if (image->FeatureLevel(kMetadataVersionFeature) >= kMetadataVersionWithControllers) {
     GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(controller, 0)}, false));
   }
   {
@@ -409,7 +428,9 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
 
 void MetadataStore::MaintainSnapshots() {
   if (log_is_offline()) return;
-  absl::Status status = snapshots_->MaybeWrite(*options_.cache->Current(), quorum_records_);
+  const std::shared_ptr<const MetadataImage> image = options_.cache->Current();
+  const Offset wanted_offset(feature_change_offset_.load(std::memory_order_relaxed));
+  absl::Status status = snapshots_->MaybeWrite(*image, quorum_records_, wanted_offset);
   status.Update(snapshots_->RemoveOldHistory());
   if (!status.ok())
     LOG(WARNING) << "metadata snapshots: " << status.message() << "; the broker will try again";

@@ -19,6 +19,7 @@ namespace gyre {
 namespace {
 
 constexpr int16_t kPartitionRecordVersion = 2;
+constexpr int16_t kPartitionRecordWithoutDirectoriesVersion = 0;
 
 constexpr char kOverQuota[] =
     "The client has exceeded its controller_mutation_rate. Try again after the throttle time.";
@@ -193,8 +194,10 @@ void TopicPlanner::AddPartitionRecords(const Uuid& id, size_t first_index,
     partition.leader = placement[i].front();
     partition.leader_epoch = 0;
     partition.partition_epoch = 0;
-    partition.directories.assign(placement[i].size(), next_directory_());
-    records.push_back(EncodeMetadataRecord(partition, kPartitionRecordVersion));
+    if (next_directory_) partition.directories.assign(placement[i].size(), next_directory_());
+    records.push_back(EncodeMetadataRecord(
+        partition,
+        next_directory_ ? kPartitionRecordVersion : kPartitionRecordWithoutDirectoriesVersion));
   }
 }
 

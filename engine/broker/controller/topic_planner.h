@@ -33,7 +33,8 @@ Uuid RandomUuid(Random& random);
 
 class TopicPlanner {
  public:
-  // `next_directory` names the data directory for one new partition per call.
+  // `next_directory` names the data directory for one new partition per call. If it is null, the
+  // records name no directories.
   TopicPlanner(const BrokerConfig& config, std::function<Uuid()> next_directory,
                const MetadataImage& image, Random& random)
       : config_(config),

@@ -410,11 +410,12 @@ std::optional<std::vector<Uuid>> ReplicaManager::CorrectedDirectories(const Topi
   const PartitionRef partition = Find(topic.name, index);
   const DataDirectory* actual = partition ? logs_->NextDirectoryOf(partition->log()) : nullptr;
   const size_t replica = ReplicaIndex(image, config_.node_id);
-  if (actual == nullptr || replica >= image.directories.size() ||
-      image.directories[replica] == actual->directory_id()) {
+  std::vector<Uuid> directories = image.directories;
+  directories.resize(image.replicas.size());  // The zero id names no directory.
+  if (actual == nullptr || replica >= directories.size() ||
+      directories[replica] == actual->directory_id()) {
     return std::nullopt;
   }
-  std::vector<Uuid> directories = image.directories;
   directories[replica] = actual->directory_id();
   return directories;
 }

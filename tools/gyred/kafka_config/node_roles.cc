@@ -127,7 +127,10 @@ void CheckMetadataDirectory(const FlagValues& given, ServerProperties& file) {
   const bool is_flag = given.contains("log_dirs");
   const std::string directories = is_flag ? given.at("log_dirs") : file.Get("log.dirs").value;
   if (setting.value.empty() || directories.empty()) return;
-  if (ShareDirectory(directories, setting.value)) return PutFirst(setting.value, file);
+  if (ShareDirectory(directories, setting.value)) {
+    if (!is_flag) PutFirst(setting.value, file);
+    return;
+  }
   // A flag that replaces all of the file's directories also replaces the metadata log among them.
   const std::string written = file.Get("log.dirs").value;
   if (ShareDirectory(written, setting.value) && !ShareDirectory(written, directories)) return;
