@@ -376,7 +376,8 @@ def records_that_a_throttled_consumer_did_not_reach_are_not_lost(load, server):
 def the_brokers_reason_for_a_refusal_is_shown(load, server):
     with Client(server.port) as client:
         create_topic(client, "strict", 3, {"max.message.bytes": "100"})
-    part = load.measure(server.port, "--workload=produce", "--topic=strict", "--partitions=5", "--rate=20")[1]["parts"][0]
+    _, result = load.measure(server.port, "--workload=produce", "--topic=strict", "--partitions=5", "--rate=20")
+    [part] = result["parts"]
     check_noted(part, "answered a produce with MESSAGE_TOO_LARGE: ")
     check_noted(part, "exists with 3 partitions")
 
