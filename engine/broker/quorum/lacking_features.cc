@@ -42,7 +42,7 @@ std::string DescribeLackingLevels(const std::map<std::string, int16_t, std::less
   }
   if (lacks.empty()) return "";
   const std::string lack = absl::StrCat("the cluster uses ", absl::StrJoin(lacks, " and "));
-  if (is_cluster_too_old) return lack + "; upgrade the cluster to Kafka 3.3 or later";
+  if (is_cluster_too_old) return lack + "; raise the level with kafka-features.sh upgrade";
   return absl::StrCat(lack, "; if no client needs these levels, run kafka-features.sh ",
                       "--bootstrap-controller ", controller_address, " downgrade", downgrades,
                       "; or run a newer release of Gyre");

@@ -21,7 +21,8 @@ namespace gyre {
 namespace {
 
 constexpr absl::string_view kItsLine =
-    "its line from recovery-point-offset-checkpoint (whose second line counts them)";
+    "its line from recovery-point-offset-checkpoint (whose second line counts them); in a cluster, "
+    "first let a broker that has the records lead the partition";
 
 // True when the files explain a log start above the checkpointed start. Retention keeps its
 // ".deleted" files until the checkpoint is written, and a metadata snapshot replaces old records.
