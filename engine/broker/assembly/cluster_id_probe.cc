@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/storage/directory/data_directory.h"
 #include "proto/describe_cluster.h"
 #include "proto/wire/endpoint_type.h"
 
@@ -14,7 +15,8 @@ constexpr char kGiveClusterId[] =
     "; give the cluster.id of a controller's meta.properties as --cluster_id";
 
 // FAILED_PRECONDITION: no other controller would answer better.
-absl::StatusOr<Uuid> ClusterIdIn(const proto::DescribeClusterResponse& response, int32_t node_id) {
+absl::StatusOr<std::string> ClusterIdIn(const proto::DescribeClusterResponse& response,
+                                        int32_t node_id) {
   switch (response.error_code) {
     case ErrorCode::kNone:
       break;
@@ -40,7 +42,7 @@ absl::StatusOr<Uuid> ClusterIdIn(const proto::DescribeClusterResponse& response,
         "--node_id=", node_id, " is the id of a controller; give the broker an id that no other ",
         "node has"));
   }
-  if (const std::optional<Uuid> id = Uuid::Parse(response.cluster_id)) return *id;
+  if (IsClusterId(response.cluster_id)) return std::string(response.cluster_id);
   return absl::FailedPreconditionError(
       "the cluster's id is not 22 characters of base64; format --log_dirs with kafka-storage.sh");
 }
@@ -71,7 +73,7 @@ void ClusterIdProbe::Ask() {
           absl::UnimplementedError(absl::StrCat(answer.status().message(), kGiveClusterId)));
     }
     if (!answer.ok()) return AskNext(answer.status());
-    absl::StatusOr<Uuid> id = ClusterIdIn(answer->response, config_.node_id);
+    absl::StatusOr<std::string> id = ClusterIdIn(answer->response, config_.node_id);
     if (absl::IsUnavailable(id.status())) return AskNext(id.status());
     Finish(std::move(id));
   };
@@ -92,12 +94,12 @@ void ClusterIdProbe::AskNext(const absl::Status& failure) {
   thread_.PostAfter(kProbePauseMs, [this] { Ask(); });
 }
 
-void ClusterIdProbe::Finish(absl::StatusOr<Uuid> result) {
+void ClusterIdProbe::Finish(absl::StatusOr<std::string> result) {
   MutexLock lock(mutex_);
   result_ = std::move(result);
 }
 
-std::optional<absl::StatusOr<Uuid>> ClusterIdProbe::result() const {
+std::optional<absl::StatusOr<std::string>> ClusterIdProbe::result() const {
   MutexLock lock(mutex_);
   return result_;
 }

@@ -10,12 +10,12 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
-#include "engine/base/uuid.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/nodes/node_link.h"
 #include "engine/concurrent/mutex.h"
@@ -28,12 +28,12 @@ class ClusterIdProbe {
 
   // Null while the probe goes on. An error names the remedy. The probe gives up after
   // initial_registration_timeout_ms.
-  std::optional<absl::StatusOr<Uuid>> result() const ABSL_LOCKS_EXCLUDED(mutex_);
+  std::optional<absl::StatusOr<std::string>> result() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   void Ask();
   void AskNext(const absl::Status& failure);
-  void Finish(absl::StatusOr<Uuid> result) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Finish(absl::StatusOr<std::string> result) ABSL_LOCKS_EXCLUDED(mutex_);
 
   const BrokerConfig& config_;
   const Clock& clock_;
@@ -42,7 +42,7 @@ class ClusterIdProbe {
   size_t controller_index_ = 0;
   std::shared_ptr<NodeLink> link_;
   mutable Mutex mutex_;
-  std::optional<absl::StatusOr<Uuid>> result_ ABSL_GUARDED_BY(mutex_);
+  std::optional<absl::StatusOr<std::string>> result_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace gyre

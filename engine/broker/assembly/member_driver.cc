@@ -119,7 +119,7 @@ bool MemberDriver::TryIdentify() {
     probe_ = std::make_unique<ClusterIdProbe>(broker.config, clock_, threads_->control());
     failure_ = threads_->Start(platform_.threads());
   }
-  const std::optional<absl::StatusOr<Uuid>> id = probe_->result();
+  const std::optional<absl::StatusOr<std::string>> id = probe_->result();
   if (!id.has_value()) return false;
   failure_.Update(id->status());
   if (!id->ok()) return false;

@@ -13,7 +13,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/uuid.h"
 #include "engine/broker/assembly/assembly_options.h"
 #include "engine/broker/assembly/broker_lifecycle.h"
 #include "engine/broker/assembly/broker_platform.h"
@@ -65,7 +64,7 @@ class MemberDriver {
   std::unique_ptr<RunningThread> metadata_thread_;
   ClusterMember* member_ = nullptr;  // from Start to Stop
 
-  std::optional<Uuid> learned_cluster_id_;
+  std::optional<std::string> learned_cluster_id_;
   absl::Status failure_;
   BrokerState awaited_ = BrokerState::kNew;
   int64_t awaited_since_ms_ = 0;

@@ -99,6 +99,11 @@ BlockReclaimerOptions ReclaimerOptionsOf(const std::string& path,
 
 }  // namespace
 
+bool IsClusterId(absl::string_view text) {
+  const auto is_base64 = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
+  return text.size() == Uuid::kTextSize && std::ranges::all_of(text, is_base64);
+}
+
 DataDirectory::DataDirectory(FileSystem& file_system, std::string path,
                              const DataDirectoryOptions& options)
     : ballast_(std::make_shared<Ballast>(file_system, path)),
@@ -188,7 +193,7 @@ absl::StatusOr<std::unique_ptr<const DataDirectory>> DataDirectory::Inspect(
 
 absl::Status DataDirectory::CreateMeta(const DataDirectoryOptions& options) {
   cluster_id_ = options.sibling_cluster_id.value_or(
-      options.cluster_id.value_or(options.fresh_cluster_id).ToString());
+      options.cluster_id.value_or(options.fresh_cluster_id.ToString()));
   directory_id_ = options.fresh_directory_id;
   node_id_ = options.node_id;
   is_new_ = true;
@@ -246,10 +251,10 @@ absl::Status DataDirectory::LoadMeta(const DataDirectoryOptions& options) {
         absl::StrCat("belongs to node ", node_id_, ", this is node ", options.node_id,
                      "; set --node_id=", node_id_, " or give another directory with --log_dirs"));
   }
-  if (options.cluster_id.has_value() && options.cluster_id->ToString() != cluster_id_) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("belongs to cluster ", cluster_id_, ", this is cluster ",
-                     options.cluster_id->ToString(), "; give another directory with --log_dirs"));
+  if (options.cluster_id.has_value() && *options.cluster_id != cluster_id_) {
+    return absl::FailedPreconditionError(absl::StrCat("belongs to cluster ", cluster_id_,
+                                                      ", this is cluster ", *options.cluster_id,
+                                                      "; give another directory with --log_dirs"));
   }
   return absl::OkStatus();
 }

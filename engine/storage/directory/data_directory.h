@@ -26,11 +26,15 @@
 
 namespace gyre {
 
+// True for 22 characters of URL-safe base64. Kafka compares cluster ids as text, so the last
+// character may have bits that no Uuid has.
+bool IsClusterId(absl::string_view text);
+
 struct DataDirectoryOptions {
   int32_t node_id = 1;
   // When set, a directory of another cluster is refused. Otherwise the directory's id is used, or
   // fresh_cluster_id in a new directory.
-  std::optional<Uuid> cluster_id;
+  std::optional<std::string> cluster_id;
   // The cluster id of the broker's other directories, which a new directory takes.
   std::optional<std::string> sibling_cluster_id;
   // Drawn by the caller (randomness is passed in); used when meta.properties is

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import kafka_wire as wire
 from calls import succeeded, wait_until
-from cluster.formatting import RELEASES, format_directory
+from cluster.formatting import CLUSTER_ID, RELEASES, format_directory
 from cluster.joining import status_of
 from cluster.nodes import GYRED, JAVA
 from cluster.scripted_controller import BROKER, ScriptedController, scripted_cluster
 from cluster.scripted_quorum import record
-from harness import check, check_equal
+from harness import Gyred, check, check_equal
 from held_calls import THREAD_STARTS, HeldCalls
 from live_flags import threads
 from moving_replicas import move
@@ -602,6 +602,16 @@ def java_and_gyred_resume_from_each_others_copy(site):
         check("fetched anew" not in broker.log(), "gyred took the copy for damaged")
 
 
+def cluster_id_that_no_uuid_spells_is_learned_and_accepted(site):
+    """The last character has bits beyond the 128th, as in an id that many examples use."""
+    with ScriptedController() as controller:
+        controller.cluster_id = CLUSTER_ID[:-1] + "k"
+        for flags in [], ["--cluster_id=" + controller.cluster_id]:
+            quorum = "--controller_quorum_bootstrap_servers=" + controller.address()
+            with Gyred(site.gyred, f"{site.scratch}/bare", [*site.flags, quorum, *flags], start_timeout=180) as broker:
+                check_equal(broker.stop(), 0, "the exit code")
+
+
 def register(suite):
     suite.add(broker_registers_reports_and_leaves_in_kafkas_order, snapshot_replaces_the_image_and_the_copy,
               uncommitted_records_have_no_effect_and_are_dropped, quick=True)
@@ -616,7 +626,7 @@ def register(suite):
               disk_that_hangs_in_a_publish_stops_neither_heartbeats_nor_the_search,
               single_nodes_directory_is_left_alone_by_controllers_without_its_history,
               metadata_waits_for_room_on_a_full_disk, transaction_of_metadata_shows_whole_or_not_at_all,
-              own_snapshots_replace_old_history,
+              own_snapshots_replace_old_history, cluster_id_that_no_uuid_spells_is_learned_and_accepted,
               nonsense_in_the_log_is_ignored_until_it_ends, metadata_that_cannot_be_followed_stops_the_broker,
               restart_resumes_from_the_copy_and_replaces_a_damaged_one,
               bad_snapshots_are_ignored_until_a_good_one_comes,

@@ -31,7 +31,7 @@ void ConfigureMember(int32_t id, ReplicaAck ack, BrokerAssemblyOptions& options)
   options.controlled_shutdown_timeout_ms = 3 * KraftCluster::kSessionTimeoutMs;
   options.network.listeners.front().inter_broker = true;
   options.network.num_network_threads = options.network.num_io_threads = id == 1 ? 2 : 1;
-  options.broker.directory.cluster_id = kSimClusterId;
+  options.broker.directory.cluster_id = kSimClusterId.ToString();
   BrokerConfig& config = options.broker.config;
   config.node_id = id;
   config.transactions_topic.num_partitions = 1;

@@ -65,7 +65,7 @@ TEST_F(DataDirectoryTest, ACheckTakesNothingAndSaysWhatOpenWould) {
   options_.node_id = 4;
   EXPECT_TRUE(absl::StrContains(check().message(), "/data: belongs to node 3, this is node 4"));
   options_.node_id = 3;
-  options_.cluster_id = Uuid{9, 9};
+  options_.cluster_id = Uuid{9, 9}.ToString();
   EXPECT_TRUE(absl::StrContains(check().message(), "belongs to cluster"));
   options_.cluster_id.reset();
   // Neither those nor an Open that is refused used the marker up.
@@ -147,7 +147,7 @@ TEST_F(DataDirectoryTest, AnotherClustersDirectoryIsRefused) {
   {
     ASSERT_TRUE(Open().ok());
   }
-  options_.cluster_id = Uuid{9, 9};
+  options_.cluster_id = Uuid{9, 9}.ToString();
   EXPECT_TRUE(absl::StrContains(Error(), "belongs to cluster"));
 }
 

@@ -69,8 +69,7 @@ absl::StatusOr<QuorumFacts> VisitController(const NodeAddress& address, SyncClie
 }
 
 absl::Status CheckDirectoriesBelongTo(const BrokerOptions& broker, const std::string& cluster_id) {
-  const DataDirectoryOptions directory{.node_id = broker.config.node_id,
-                                       .cluster_id = Uuid::Parse(cluster_id)};
+  const DataDirectoryOptions directory{.node_id = broker.config.node_id, .cluster_id = cluster_id};
   for (const std::string& path : DirectorySet::SplitPaths(broker.log_dir)) {
     absl::Status checked = DataDirectory::Check(FileSystem::Real(), path, directory);
     if (absl::IsFailedPrecondition(checked)) return checked;

@@ -171,9 +171,10 @@ absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options
 
 absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& options) {
   if (value.empty()) return absl::OkStatus();
-  options.broker.directory.cluster_id = Uuid::Parse(value);
-  if (options.broker.directory.cluster_id.has_value()) return absl::OkStatus();
-  return BadFlagValue("cluster_id", value, "22 characters of URL-safe base64");
+  if (!IsClusterId(value))
+    return BadFlagValue("cluster_id", value, "22 characters of URL-safe base64");
+  options.broker.directory.cluster_id = value;
+  return absl::OkStatus();
 }
 
 absl::Status ApplyReplicaSelector(const std::string& value, BrokerServerOptions& options) {
