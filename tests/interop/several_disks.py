@@ -8,6 +8,7 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 from admin_pages import AdminGyred, ask
+from cluster.scripted_quorum import record
 from full_disks import SmallVolume, alter
 from harness import Gyred, check, check_equal
 from limited import launcher
@@ -186,6 +187,24 @@ def a_disk_that_was_given_up_does_not_serve_in_the_place_of_its_replacement(bina
         expect_offsets_and_stop(server, 2, 4)
 
 
+def recorded_directories_follow_a_move_at_an_old_metadata_version(binary, scratch):
+    """Earlier releases recorded directories at every level."""
+    a, b = directories = prepare(binary, os.path.join(scratch, "old-level"))
+    [log] = Path(a).glob("__cluster_metadata-0/*.log")
+    points = Path(a, "recovery-point-offset-checkpoint").read_text()
+    end = int(re.search(r"__cluster_metadata 0 (\d+)", points)[1])
+    level = record("FeatureLevelRecord", name="metadata.version", feature_level=14)
+    log.write_bytes(log.read_bytes() + wire.batch([(None, level)], base_offset=end, leader_epoch=1))
+    old_copy = shutil.copytree(f"{b}/orders-0", f"{b}-saved")
+    shutil.move(f"{b}/orders-0", a)
+    with start(binary, directories) as server:
+        check("metadata.version 14" in server.stderr(), "the level is not lowered")
+        expect_offsets_and_stop(server, 1, 1)
+    shutil.move(old_copy, f"{b}/orders-0")
+    with start(binary, directories) as server:
+        expect_offsets_and_stop(server, 2, 2)
+
+
 def a_moved_partition_keeps_its_start_while_it_is_offline(binary, scratch):
     a, b = prepare(binary, os.path.join(scratch, "moved-start"))
     with start(binary, [a, b]) as server, Client(server.port) as client:
@@ -240,6 +259,7 @@ ALL = [
     a_start_after_a_clean_stop_does_not_sync_the_file_system,
     a_disk_that_was_given_up_does_not_serve_in_the_place_of_its_replacement,
     a_moved_partition_keeps_its_start_while_it_is_offline,
+    recorded_directories_follow_a_move_at_an_old_metadata_version,
     a_restored_metadata_log_gives_out_no_producer_id_that_a_partition_knows,
     the_limit_of_open_files_stays_below_ulimit,
 ]

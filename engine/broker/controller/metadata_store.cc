@@ -376,8 +376,7 @@ void MetadataStore::RecordDirectory(const Uuid& topic_id, int32_t index) {
     if (!PrepareForChange()) return;
     const MetadataImage::TopicPtr topic = tentative_->FindTopic(topic_id);
     if (topic == nullptr || index >= std::ssize(topic->partitions)) return;
-    if (!RecordsDirectories(*tentative_)) return;
-    const std::optional<std::string> record = DirectoryRecord(*topic, index);
+    const std::optional<std::string> record = DirectoryRecord(*tentative_, *topic, index);
     if (!record.has_value()) return;
     // The partition may be leaving the full disk of the metadata log.
     Enqueue({*record}, false, Journal::Priority::kHigh, [](bool, const absl::Status&) {});

@@ -180,7 +180,8 @@ class MetadataStore : public MetadataController {
   // Records the directory of every partition that is not where the metadata says.
   absl::Status MendDirectories();
   // None when the metadata is right about the partition's directory.
-  std::optional<std::string> DirectoryRecord(const TopicImage& topic, int32_t index) const;
+  std::optional<std::string> DirectoryRecord(const MetadataImage& image, const TopicImage& topic,
+                                             int32_t index) const;
 
   const MetadataStoreOptions options_;
   MetadataPublisher& publisher_;

@@ -291,8 +291,12 @@ absl::Status MetadataStore::MendConfigs() {
   return records.empty() ? absl::OkStatus() : Write(records, false);
 }
 
-std::optional<std::string> MetadataStore::DirectoryRecord(const TopicImage& topic,
+std::optional<std::string> MetadataStore::DirectoryRecord(const MetadataImage& image,
+                                                          const TopicImage& topic,
                                                           int32_t index) const {
+  // An id that an earlier release recorded decides between two copies, so it must stay right.
+  const bool has_ids = !topic.partitions[static_cast<size_t>(index)].directories.empty();
+  if (!has_ids && !RecordsDirectories(image)) return std::nullopt;
   proto::PartitionChangeRecord change;
   change.partition_id = index;
   change.topic_id = topic.id;
@@ -303,11 +307,10 @@ std::optional<std::string> MetadataStore::DirectoryRecord(const TopicImage& topi
 
 absl::Status MetadataStore::MendDirectories() {
   const std::shared_ptr<const MetadataImage> image = TentativeImage();
-  if (!RecordsDirectories(*image)) return absl::OkStatus();
   std::vector<std::string> records;
   for (const MetadataImage::TopicPtr& topic : image->Topics()) {
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
-      std::optional<std::string> record = DirectoryRecord(*topic, index);
+      std::optional<std::string> record = DirectoryRecord(*image, *topic, index);
       if (record.has_value()) records.push_back(*std::move(record));
       if (records.size() < PlannedBatch::kMaxRecords) continue;
       GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
