@@ -134,9 +134,8 @@ absl::StatusOr<std::string> Repair(FileSystem& file_system, const PartitionDirec
     return absl::DataLossError(
         "the partition may have other replicas, and one with a gap would pass for complete. If "
         "another broker has the records, first make that broker the leader. Then let this broker "
-        "copy them: remove the partition's directory, its line in "
-        "recovery-point-offset-checkpoint, "
-        "and .kafka_cleanshutdown. If no broker has the records, repair with --allow_gaps");
+        "copy them: remove .kafka_cleanshutdown, the partition's directory, and its line in "
+        "recovery-point-offset-checkpoint. If no broker has the records, repair with --allow_gaps");
   }
   switch (finding.remedy) {
     case Remedy::kRewriteSegment:
